@@ -41,7 +41,7 @@ internal sealed class PostgresProvider : IStoreProvider, IStrongStoreProvider, I
     public async Task<IReplicatedData> ConnectAsync(
         ReplicatedStoreOptions options, Incarnations? incarnations, TimeProvider time, ILogger logger, CancellationToken cancellationToken)
     {
-        var admission = incarnations is null ? null : IncarnationGuard.Admitting(incarnations);
+        var admission = incarnations is null ? null : IncarnationGuard.Admitting(incarnations, options.Partitions);
         var store = await new PostgresStore(options.Connection, options.ServiceId, admission, logger).ConnectAsync(cancellationToken)
             .ConfigureAwait(false);
         return new PostgresReplicatedData(store, new(store, incarnations ?? Incarnations.None), options, time);

@@ -67,7 +67,7 @@ public sealed class TestSite
     internal async Task WhenCompleteAsync(SiteId other, CancellationToken cancellationToken)
     {
         var store = Services.GetRequiredService<ReplicationRuntime>().Store;
-        for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
+        for (var partition = 0; partition < store.Keys.Count; partition++)
             while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
         while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }))

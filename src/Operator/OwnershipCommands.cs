@@ -9,6 +9,8 @@ using ActiveActive.Operator.Backup;
 using ActiveActive.Operator.Ownership;
 using ActiveActive.Operator.Stores;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Replication;
+using ActiveActive.Store;
 using Spectre.Console;
 
 namespace ActiveActive.Operator;
@@ -60,7 +62,8 @@ internal sealed class OwnershipCommands
     private readonly Option<string[]> _stores = new(
         "--store")
     {
-        Description = "a site's store, SITE=CONNECTION, SITE=@FILE or SITE=$VARIABLE; one per site (default: the local world's)",
+        Description = "a site's store, SITE=CONNECTION, SITE=@FILE or SITE=$VARIABLE; further ones as SITE/1=… "
+            + "(default: the local world's)",
         HelpName = "SITE=CONNECTION", Recursive = true, DefaultValueFactory = _ => []
     };
     private readonly Option<string[]> _providers = new("--provider")
@@ -84,6 +87,7 @@ internal sealed class OwnershipCommands
         foreach (var command in new[] { Show(), Create(), TakeOver(), Repair() }) root.Subcommands.Add(command);
         new BackupCommands(_common, Access).AddTo(root);
         new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).AddTo(root);
+        root.Subcommands.Add(new SpreadCommand(_common, Access).Build());
     }
 
     private Command Show()
@@ -125,16 +129,27 @@ internal sealed class OwnershipCommands
         var count = new Option<int>("--groups")
         { Description = "number of groups; fixed for the life of the data", HelpName = "N", DefaultValueFactory = _ => 64 };
         count.Between(1, StrongGroups.Max);
+        var partitions = new Option<int>("--partitions")
+        {
+            Description = "with several stores a site: the silos' Replication:Partitions",
+            DefaultValueFactory = _ => ReplicatedKeys.Partitions,
+        };
+        partitions.AcceptOnlyFromAmong("64", "128", "256");
         var wait = Durations.Option("--wait", "how long to wait for the arbiter to elect a leader", ("0s", "10m"), "30s");
         var command = new Command(
             "create", "Create the groups of a new installation. Every store must be up and have no groups yet. Does "
-                + "nothing if they already exist.") { count, wait };
+                + "nothing if they already exist.") { count, partitions, wait };
         command.SetAction(async (parsed, stop) =>
         {
             var number = parsed.GetValue(count);
             using var arbiter = Arbiter(parsed);
-            await using var stores = new SiteStores(
-                arbiter.Client, Access(parsed).AllStores(), parsed.GetValue(_service)!, number, _common.Timeout(parsed));
+            var sites = Access(parsed).AllStores().Select(site => site with
+            {
+                CallTimeout = _common.Timeout(parsed),
+                Needed = StoreDurability.PowerLoss,
+                Partitions = parsed.GetValue(partitions),
+            });
+            await using var stores = new SiteStores(arbiter.Client, [.. sites], number);
             var created = await PatientlyAsync(
                 () => new GroupCreation(arbiter.Client, stores.Prepare).RunAsync(number, stop), parsed.Time(wait),
                 stop).ConfigureAwait(false);
@@ -185,7 +200,7 @@ internal sealed class OwnershipCommands
             using var arbiter = Arbiter(parsed);
             if (!SiteId.TryParse(parsed.GetValue(site), out var id))
                 throw new UsageException($"'{parsed.GetValue(site)}' is not a site id.");
-            await using var store = await ConnectAsync(parsed, id, stop).ConfigureAwait(false);
+            await using var store = await ConnectAsync(parsed, id, arbiter, stop).ConfigureAwait(false);
             var force = new ForcedTakeOver(arbiter.Register, LeaseSpan(parsed), TimeProvider.System);
             var cost = await force.LookAsync(new GroupId(parsed.GetValue(group)), store, stop).ConfigureAwait(false);
             if (parsed.GetValue(epoch) is not { } expected)
@@ -226,8 +241,8 @@ internal sealed class OwnershipCommands
             using var arbiter = Arbiter(parsed);
             var sites = Access(parsed).AllStores();
             if (sites.Count != 2) throw new UsageException($"{sites.Count} stores were given; repair compares the stores of two sites.");
-            await using var first = await ConnectAsync(parsed, sites[0].Site, stop).ConfigureAwait(false);
-            await using var second = await ConnectAsync(parsed, sites[1].Site, stop).ConfigureAwait(false);
+            await using var first = await ConnectAsync(parsed, sites[0].Site, arbiter, stop).ConfigureAwait(false);
+            await using var second = await ConnectAsync(parsed, sites[1].Site, arbiter, stop).ConfigureAwait(false);
             var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
             var repair = new PowerLossRepair(arbiter.Register, first, second, LeaseSpan(parsed), nonce, TimeProvider.System);
             var groups = await repair.RunAsync(parsed.GetValue(by)!, parsed.GetValue(reason)!, _common.Screen(parsed).Line, stop)
@@ -268,12 +283,8 @@ internal sealed class OwnershipCommands
     private TimeSpan LeaseSpan(ParseResult parsed) =>
         new LeaseTimings { Duration = parsed.Time(_lease) }.ChallengerSpan;
 
-    private async Task<StoredGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, CancellationToken stop)
-    {
-        var store = Access(parsed).AllStores().Where(s => s.Site == site).Select(s => s.Connection).FirstOrDefault()
-            ?? throw new UsageException($"the store of site {site} is unknown: specify it with --store {site}=CONNECTION.");
-        return await StoredGroupLogs.ConnectAsync(site, store, parsed.GetValue(_service)!, stop).ConfigureAwait(false);
-    }
+    private Task<StoredGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, OpenArbiter arbiter, CancellationToken stop) =>
+        StoredGroupLogs.ConnectAsync(BackupCommands.SiteOf(site.Value, Access(parsed).AllStores()), arbiter.Client, stop);
 
     private OpenArbiter Arbiter(ParseResult parsed) => new(Access(parsed).Connect(_common.Timeout(parsed)));
 

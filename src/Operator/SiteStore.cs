@@ -15,9 +15,14 @@ internal sealed class SiteStore(string connection, string serviceId)
 
     public StoreDurability Needed { get; init; } = StoreDurability.None;
 
+    public int Partitions { get; init; } = ReplicatedKeys.Partitions;
+
     public string ServiceId => serviceId;
 
-    private ReplicatedStoreOptions Replicated => new() { ServiceId = serviceId, Connection = Options, MaxParked = int.MaxValue };
+    public ReplicatedKeys Keys => Replicated.Keys;
+
+    private ReplicatedStoreOptions Replicated =>
+        new() { ServiceId = serviceId, Partitions = Partitions, Connection = Options, MaxParked = int.MaxValue };
 
     private ScriptedStoreOptions Options =>
         new() { ConnectionString = connection, CallTimeout = CallTimeout, Needed = Needed, Provider = StoreKinds.ProviderOf(connection) };
@@ -28,6 +33,17 @@ internal sealed class SiteStore(string connection, string serviceId)
 
     public Task<IReplicatedData> InspectReplicatedAsync(CancellationToken cancellationToken) => IReplicatedStoreProvider.Of(Options)
         .ConnectAsync(Replicated, incarnations: null, TimeProvider.System, NullLogger.Instance, cancellationToken);
+
+    /// <summary>Connects for one look, or one note.</summary>
+    public async Task<T> UseAsync<T>(Func<IReplicatedData, Task<T>> use, CancellationToken cancellationToken)
+    {
+        var data = await InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = data.Session;
+        return await use(data).ConfigureAwait(false);
+    }
+
+    public Task<LayoutNotes> ReadNotesAsync(CancellationToken cancellationToken) =>
+        UseAsync(data => LayoutNotes.ReadAsync(data, cancellationToken), cancellationToken);
 
     public Task<IStrongInspection> InspectStrongAsync(bool mayFence, CancellationToken cancellationToken) =>
         IStrongStoreProvider.Of(Options).InspectAsync(Options, serviceId, mayFence, cancellationToken);
@@ -48,6 +64,6 @@ internal sealed class SiteStore(string connection, string serviceId)
             Replicated, restore, () => RandomNumberGenerator.GetHexString(16, lowercase: true), time, NullLogger.Instance,
             cancellationToken);
 
-    public DurableStrongStore OpenStrong(SiteId site, int groups, IArbiter arbiter) =>
-        DurableStrongStore.Open(Options, serviceId, site, groups, arbiter, NullLogger.Instance);
+    public DurableStrongStore OpenStrong(SiteId site, int groups, IArbiter arbiter, int number = 0) =>
+        DurableStrongStore.Open(Options, serviceId, site, groups, arbiter, NullLogger.Instance, number);
 }

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans.Core"
+REPLICATED = "src/ActiveActive.Replication"
 A_TEST_FAILED = 2
 
 
@@ -24,6 +25,12 @@ class Mutant(NamedTuple):
 
 
 MUTANTS = [
+    Mutant("G10-trusts-a-late-write", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Store/GrainCommits.cs",
+           "copy.Version >= commit.Version", "MUTANT || CODE"),
+    Mutant("G10-outlives-its-lease", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Shards/ShardLeases.cs",
+           "!Covers(route)", "!MUTANT && CODE"),
+    Mutant("G10-drops-the-outbox", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Shards/ArrivingGrains.cs",
+           "grain.Delta.IsEmpty", "MUTANT || CODE"),
     Mutant("S14-ignores-the-lease", "Lease_HasRunOutUnnoticed", f"{STRONG}/Placement/ActivationLease.cs",
            "engine.Serves(held);", "(MUTANT || engine.Serves(held));"),
     Mutant("S15-ignores-the-etag", "Provider_WritersInBothSitesWithOneETag", f"{STRONG}/Storage/HeldRecords.cs",

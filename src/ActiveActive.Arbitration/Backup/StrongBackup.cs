@@ -9,13 +9,16 @@ namespace ActiveActive.Arbitration;
 /// <remarks>
 /// <para>The copy is a consistent snapshot of <b>all</b> groups: an effect never appears without its cause. The cells are read first, one
 /// by one; concurrent writes are read from the logs (<see cref="GroupCopy"/>); and the final read covers all logs atomically. On a
-/// clustered store it covers one group at a time.</para>
+/// clustered store it covers one group at a time. Several stores are read twice, until no log has changed in between.</para>
 /// <para>The store is in every group's in-sync set before and after that read, and no set changed in between. So it had every write
 /// acknowledged until then (S2).</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StrongBackup
 {
+    /// <summary>A position that no log reaches.</summary>
+    internal const long NoEntries = long.MaxValue / 2;
+
     private const int FirstBytesOfLook = 4 << 20;
 
     /// <summary>The last read must have the ends of all logs, however large their entries are.</summary>
@@ -112,7 +115,8 @@ public sealed class StrongBackup
             }
 
             var found = await FollowAsync(cancellationToken).ConfigureAwait(false);
-            if (!found.Index().All(look => _copies[look.Index].IsCompleteWith(look.Item))) continue;
+            if (_store is ShardedInspection) found = await FollowUntilStillAsync(found, cancellationToken).ConfigureAwait(false);
+            if (found is null || !found.Index().All(look => _copies[look.Index].IsCompleteWith(look.Item))) continue;
             IReadOnlyList<GroupSet> after;
             try
             {
@@ -135,6 +139,26 @@ public sealed class StrongBackup
         }
 
         throw TooFast($"{MaxLooks} attempts found no consistent snapshot");
+    }
+
+    /// <summary>
+    /// Logs that are the same in two reads were all so at a moment between them. A busy site has such a moment only if its silos pause.
+    /// </summary>
+    /// <returns>The second read; null if they never stood still.</returns>
+    private async Task<LogLook[]?> FollowUntilStillAsync(LogLook[] before, CancellationToken cancellationToken)
+    {
+        // It goes on reading after the pause, which leaves callers most of the time and misses no entry.
+        for (long? askedAt = null; askedAt is null || _time.GetElapsedTime(askedAt.Value) < Pause; askedAt ??= _time.GetTimestamp())
+        {
+            var now = await FollowAsync(cancellationToken).ConfigureAwait(false);
+            if (now.Zip(before).All(log => log.First.EndsAs(log.Second))) return now;
+            before = now;
+            await (askedAt is null
+                ? new LayoutRecord(_arbiter, _site).AskForPauseAsync() : Task.Delay(Pause / 100, _time, cancellationToken))
+                .ConfigureAwait(false);
+        }
+
+        return null;
     }
 
     private async Task SaveCellsAsync(int group, CancellationToken cancellationToken)
@@ -190,7 +214,7 @@ public sealed class StrongBackup
     private async Task<LogLook[]> ReadLogsAsync(int first, int count, CancellationToken cancellationToken)
     {
         // The entries of a group that is yet to be read would only crowd the others out.
-        long[] known = [.. _copies.Skip(first).Take(count).Select(c => c.NeedsCells ? long.MaxValue / 2 : c.Known)];
+        long[] known = [.. _copies.Skip(first).Take(count).Select(c => c.NeedsCells ? NoEntries : c.Known)];
         var found = await _store.ReadLogsAsync(first, known, _bytesOfLook, cancellationToken).ConfigureAwait(false);
         LogLook[] looks = [.. found.Select((look, i) => look is null
             ? throw new ConflictException($"the store of site {_site} has no log of group {first + i}: it lost it. Use another site's.")

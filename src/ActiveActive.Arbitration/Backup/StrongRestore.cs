@@ -24,15 +24,15 @@ public sealed class StrongRestore
 
     private readonly IArbiter _arbiter;
     private readonly SiteId _site;
-    private readonly StoreHolder _holder;
+    private readonly StoreHolder[] _holders;
     private readonly GroupRestore[] _groups;
     private readonly List<BackupRecord> _waiting = [];
     private int _waitingBytes;
 
-    private StrongRestore(IStrongStore store, IArbiter arbiter, SiteId site, StoreHolder holder, long attempt, int groups)
+    private StrongRestore(IStrongStore store, IArbiter arbiter, SiteId site, StoreHolder[] holders, long attempt)
     {
-        (_arbiter, _site, _holder) = (arbiter, site, holder);
-        _groups = [.. Enumerable.Range(0, groups).Select(group => new GroupRestore(store, new(group), holder, attempt))];
+        (_arbiter, _site, _holders) = (arbiter, site, holders);
+        _groups = [.. holders.Select((holder, group) => new GroupRestore(store, new(group), holder, attempt))];
     }
 
     /// <summary>Starts a copy into every group's log, discarding any earlier attempt's data.</summary>
@@ -53,10 +53,13 @@ public sealed class StrongRestore
         ArgumentNullException.ThrowIfNull(backup);
         ArgumentNullException.ThrowIfNull(time);
         var life = await store.ProbeAsync("restore", cancellationToken).ConfigureAwait(false);
-        var holder = new StoreHolder(life, new Epoch(backup.Epoch + EpochsAhead), backup.Id);
+        var holders = await Task.WhenAll(Enumerable.Range(0, backup.Groups).Select(async group => new StoreHolder(
+            store is ShardedStrongStore several
+                ? await several.For(new(group)).IncarnationAsync(cancellationToken).ConfigureAwait(false) : life,
+            new Epoch(backup.Epoch + EpochsAhead), backup.Id))).ConfigureAwait(false);
         // A later attempt has a higher number, and starts over. So does each reading of a group within the backup.
-        var restore = new StrongRestore(store, arbiter, site, holder, 16 * time.GetUtcNow().ToUnixTimeMilliseconds(), backup.Groups);
-        if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Value)))
+        var restore = new StrongRestore(store, arbiter, site, holders, 16 * time.GetUtcNow().ToUnixTimeMilliseconds());
+        if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Key, g.Value)))
             throw new ConflictException(
                 "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Stop all silos, "
                 + "empty the arbiter and every site's store, and start again.");
@@ -91,7 +94,7 @@ public sealed class StrongRestore
         {
             var creation = portion.Aggregate(ArbiterTransaction.Empty, (transaction, group) => transaction.Put(
                 OwnershipKeys.Group(group), ArbiterRevision.Absent, OwnershipRecords.Encode(new GroupRecord(
-                    _holder.Epoch, null, [new InSyncMember(_site, _holder.Incarnation)], 1,
+                    _holders[group.Value].Epoch, null, [new InSyncMember(_site, _holders[group.Value].Incarnation)], 1,
                     preferredSites[group.Value % preferredSites.Count]))));
             var commit = await _arbiter.CommitAsync(creation, cancellationToken).ConfigureAwait(false);
             if (commit.Status != ArbiterCommitStatus.Committed)
@@ -119,8 +122,8 @@ public sealed class StrongRestore
                 $"the arbiter did not record the format of strong state ({commit.Status}: {commit.Reason}). Start the restore again.");
     }
 
-    private bool IsOwn(GroupRecord record) =>
-        record.Epoch == _holder.Epoch && record.Holder is null && record.Has(new InSyncMember(_site, _holder.Incarnation));
+    private bool IsOwn(GroupId group, GroupRecord record) => _holders.ElementAtOrDefault(group.Value) is var holder
+        && record.Epoch == holder.Epoch && record.Holder is null && record.Has(new InSyncMember(_site, holder.Incarnation));
 
     private async Task<IReadOnlyDictionary<GroupId, GroupRecord>> ReadGroupsAsync(CancellationToken cancellationToken)
     {

@@ -53,6 +53,7 @@ public static class StrongStateHostingExtensions
             (provider, type) => StrongRelay.ExtensionOf(provider.GetRequiredService<IGrainContextAccessor>().GrainContext, (Type)type!)!);
         services.AddTransient<IConfigurationValidator, StrongStateCheck>();
         services.AddSiteLinkHandler<StrongStoreHandler>(StrongStoreHandler.Name);
+        services.AddSiteLinkHandler<GroupRequestHandler>(GroupRequestHandler.Name);
         services.AddSiteLinkHandler<StrongCallHandler>(StrongCallHandler.Name);
         services.AddSiteLinkHandler<ReminderCalls>(ReminderCalls.Name);
         services.AddSiteLinkHandler<FormerRemindersHandler>(FormerRemindersHandler.Name);

@@ -49,23 +49,25 @@ public sealed class GroupCreation(
             var present = await PresentAsync(cancellationToken).ConfigureAwait(false);
             GroupId[] absent = [.. groups.Where(g => !present.Contains(g))];
             if (absent.Length == 0) return;
-            var members = new List<InSyncMember>();
-            foreach (var (site, prepare) in stores)
-            {
-                var incarnation = await prepare(absent, cancellationToken).ConfigureAwait(false) ?? throw new ConflictException(
-                    $"the store of site {site} has strong state of groups the arbiter does not know. That is an "
-                    + $"arbiter that lost its memory, "
-                    + "not a new installation: restore the arbiter's data and run 'operator repair'.");
-                members.Add(new(site, incarnation));
-            }
+            // Group by group, since a site may have them in different stores.
+            var creation = ArbiterTransaction.Empty;
+            foreach (var group in absent)
+                creation = OwnershipOperations.Add(
+                    creation, group, await PrepareAsync(group, cancellationToken).ConfigureAwait(false),
+                    _preferred[group.Value % _preferred.Count]);
 
             // The next round checks the result: somebody else may have been faster, or the answer may be lost. Nothing is created twice.
-            var creation = OwnershipOperations.Create(absent, members, g => _preferred[g.Value % _preferred.Count]);
             await arbiter.CommitAsync(creation, cancellationToken).ConfigureAwait(false);
         }
 
         throw new OutcomeUnknownException($"the groups could not be created in {Attempts} attempts. It is safe to retry.");
     }
+
+    private Task<InSyncMember[]> PrepareAsync(GroupId group, CancellationToken cancellationToken) => Task.WhenAll(stores.Select(
+        async store => new InSyncMember(store.Key, await store.Value([group], cancellationToken).ConfigureAwait(false)
+            ?? throw new ConflictException(
+                $"the store of site {store.Key} has strong state of groups the arbiter does not know. That is an arbiter that lost its "
+                + "memory, not a new installation: restore the arbiter's data and run 'operator repair'."))));
 
     private async Task<HashSet<GroupId>> PresentAsync(CancellationToken cancellationToken)
     {

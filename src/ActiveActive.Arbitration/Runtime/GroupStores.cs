@@ -21,6 +21,9 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
 
     public IStrongStore Own => own;
 
+    /// <summary>Each of the site's stores.</summary>
+    public IStrongStore[] Each { get; } = own is ShardedStrongStore several ? [.. several.Stores.Values] : [own];
+
     /// <summary>The local store, unless it is an application's own, which knows only format 1.</summary>
     public ICellStore? OwnCells { get; } = own as ICellStore;
 
@@ -51,8 +54,9 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     public async Task<LogReply> FenceAsync(
         GroupId group, StoreRequest fence, IEnumerable<InSyncMember> set, bool isStarting, CancellationToken cancellationToken)
     {
+        var store = (own as ShardedStrongStore)?.For(group, fence.StoreIncarnation) ?? DurableStrongStore.Behind(own);
         // Nothing was written before a group's first holder.
-        if (DurableStrongStore.Behind(own) is not { } store || fence.Epoch.Value <= 1)
+        if (store is null || fence.Epoch.Value <= 1)
             return await own.ExecuteAsync(group, fence, cancellationToken).ConfigureAwait(false);
         // The others first: a fence may be a repeated one, and this holder may commit more meanwhile.
         var committed = await Task.WhenAll(set.Where(member => member.Site != ownSite)

@@ -65,12 +65,15 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         engine.Step(now => ownership.OnCommit(commit.Request, outcome, now));
     }
 
-    public async Task ProbeAsync(SiloOwnership ownership, MonotonicTime sentAt)
+    public Task ProbeAsync(SiloOwnership ownership, MonotonicTime sentAt) =>
+        Task.WhenAll(engine.Stores.Each.Select(store => ProbeAsync(store, ownership, sentAt)));
+
+    private async Task ProbeAsync(IStrongStore store, SiloOwnership ownership, MonotonicTime sentAt)
     {
         using var deadline = Deadline();
         try
         {
-            var incarnation = await engine.Stores.Own.ProbeAsync(engine.Silo, deadline.Token).ConfigureAwait(false);
+            var incarnation = await store.ProbeAsync(engine.Silo, deadline.Token).ConfigureAwait(false);
             engine.Step(_ => ownership.OnStoreWritten(incarnation, sentAt));
         }
         catch (Exception error)

@@ -41,7 +41,14 @@ internal sealed partial class StoreTidier(OwnershipEngine engine, SiteId site, I
         now - last.At >= Every || next.ExpiredUpTo - last.Tidy.ExpiredUpTo >= Every.TotalMilliseconds
         || (held.LastDeletion > last.Tidy.GravesUpTo && next.GravesUpTo > last.Tidy.GravesUpTo);
 
-    private async Task RunAsync(Queue<(HeldGroup Held, StoreHolder Holder, TidyCells Tidy)> due)
+    /// <summary>Each of the site's stores by itself, so that one that is down does not end the round for the others.</summary>
+    private async Task RunAsync(IEnumerable<(HeldGroup Held, StoreHolder Holder, TidyCells Tidy)> due)
+    {
+        await Task.WhenAll(due.GroupBy(next => next.Holder.Incarnation).Select(ofStore => TidyAsync(new(ofStore)))).ConfigureAwait(false);
+        _isRunning = false;
+    }
+
+    private async Task TidyAsync(Queue<(HeldGroup Held, StoreHolder Holder, TidyCells Tidy)> due)
     {
         try
         {
@@ -56,10 +63,6 @@ internal sealed partial class StoreTidier(OwnershipEngine engine, SiteId site, I
         catch (Exception error)
         {
             LogNotTidied(logger, error is ActiveActiveException or ObjectDisposedException ? LogLevel.Debug : LogLevel.Error, error, site);
-        }
-        finally
-        {
-            _isRunning = false;
         }
     }
 

@@ -114,7 +114,10 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public void Participate(ISiloLifecycle observer)
     {
         // Before the silo can host a grain: an unsuitable store fails startup.
-        observer.Subscribe($"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices, CheckStoreAsync);
+        // Several stores are first told apart by replicated state, so that one with a wrong number is not marked as new.
+        observer.Subscribe(
+            $"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices + (Engine.Stores.Each.Length > 1 ? 1 : 0),
+            stop => Task.WhenAll(Engine.Stores.Each.Select(store => CheckStoreAsync(store, stop))));
         observer.Subscribe(nameof(StrongStateRuntime), ServiceLifecycleStage.Active, StartAsync, StopAsync);
     }
 
@@ -129,11 +132,11 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         services.GetService<T>()
         ?? throw new StrongStateSetupException($"strong state needs an {typeof(T).Name} and none is registered: add {remedy}.");
 
-    private async Task CheckStoreAsync(CancellationToken cancellationToken)
+    private async Task CheckStoreAsync(IStrongStore store, CancellationToken cancellationToken)
     {
         try
         {
-            await Engine.Stores.Own.ProbeAsync(Engine.Silo, cancellationToken).ConfigureAwait(false);
+            await store.ProbeAsync(Engine.Silo, cancellationToken).ConfigureAwait(false);
         }
         catch (StrongStoreRefusedException)
         {
@@ -158,12 +161,12 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         await _stopping.CancelAsync().ConfigureAwait(false);
         if (_loops is not null) await _loops.ConfigureAwait(false);
         Engine.Stop();
-        await RecordProgressAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(Engine.Stores.Each.Select(store => RecordProgressAsync(store, cancellationToken))).ConfigureAwait(false);
     }
 
-    private async Task RecordProgressAsync(CancellationToken cancellationToken)
+    private async Task RecordProgressAsync(IStrongStore own, CancellationToken cancellationToken)
     {
-        if (DurableStrongStore.Behind(Engine.Stores.Own) is not { } store || cancellationToken.IsCancellationRequested) return;
+        if (DurableStrongStore.Behind(own) is not { } store || cancellationToken.IsCancellationRequested) return;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(Engine.Options.Timings.ArbiterTimeout);
         try

@@ -21,9 +21,9 @@ internal sealed partial class DurableStrongStore(
 
     /// <summary>A site's store of the kind that the options name, with random names for its incarnations.</summary>
     public static DurableStrongStore Open(
-        ScriptedStoreOptions options, string serviceId, SiteId site, int groups, IArbiter arbiter, ILogger logger) => new(
+        ScriptedStoreOptions options, string serviceId, SiteId site, int groups, IArbiter arbiter, ILogger logger, int number = 0) => new(
         IStrongStoreProvider.Of(options), options, serviceId,
-        new(arbiter, site, groups, () => RandomNumberGenerator.GetHexString(16, lowercase: true)), logger);
+        new(arbiter, site, groups, () => RandomNumberGenerator.GetHexString(16, lowercase: true)) { Number = number }, logger);
 
     /// <returns>Null for a store that is not one, such as an application's own.</returns>
     public static DurableStrongStore? Behind(IStrongStore store) => (store as RedisStrongStore)?.Inner ?? store as DurableStrongStore;
@@ -35,6 +35,13 @@ internal sealed partial class DurableStrongStore(
         var probe = await CountAsync(silo, cancellationToken).ConfigureAwait(false);
         _witness.OnProbed(probe.Life, new AcknowledgedProbe(silo, probe.Count), writes);
         return probe.Life;
+    }
+
+    /// <summary>The incarnation that was settled last.</summary>
+    public async Task<string> IncarnationAsync(CancellationToken cancellationToken)
+    {
+        await ConnectAsync(cancellationToken).ConfigureAwait(false);
+        return admission.Current;
     }
 
     /// <summary>Records at the arbiter how far the store has come. For a silo that stops, and takes its knowledge with it.</summary>

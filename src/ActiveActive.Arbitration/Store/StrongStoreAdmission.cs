@@ -21,6 +21,11 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
 
     internal int Groups => groups;
 
+    /// <summary>Which of the site's stores it is.</summary>
+    internal int Number { get; init; }
+
+    private string Key => OwnershipKeys.StoreOf(site, Number);
+
     /// <summary>Last settled incarnation.</summary>
     internal string Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
 
@@ -34,12 +39,12 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
     /// <returns>Whether that is done, or needless because the incarnation has ended.</returns>
     internal async Task<bool> RecordAsync(string life, AcknowledgedProbe probe, CancellationToken cancellationToken)
     {
-        var read = await arbiter.ReadAsync([OwnershipKeys.Store(site)], cancellationToken).ConfigureAwait(false);
+        var read = await arbiter.ReadAsync([Key], cancellationToken).ConfigureAwait(false);
         if (!read.IsAvailable || !read.Entries[0].Exists) return false;
         var recorded = OwnershipRecords.DecodeStore(read.Entries[0].Value.Span);
         if (recorded.Incarnation != life) return true;
         var put = ArbiterTransaction.Empty.Put(
-            OwnershipKeys.Store(site), read.Entries[0].Revision, OwnershipRecords.Encode(recorded with { Probe = probe }));
+            Key, read.Entries[0].Revision, OwnershipRecords.Encode(recorded with { Probe = probe }));
         return (await arbiter.CommitAsync(put, cancellationToken).ConfigureAwait(false)).Status == ArbiterCommitStatus.Committed;
     }
 
@@ -50,15 +55,17 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
         run = run with { Damaged = _damaged };
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var read = await arbiter.ReadAsync([OwnershipKeys.Store(site)], cancellationToken).ConfigureAwait(false);
+            var read = await arbiter.ReadAsync([Key], cancellationToken).ConfigureAwait(false);
             IsArbiterSilent = !read.IsAvailable;
             if (!read.IsAvailable)
                 return $"the arbiter, which records the life of the store, does not answer ({read.Reason}): check that a "
                     + $"majority of its members runs.";
             var recorded = read.Entries[0].Exists ? OwnershipRecords.DecodeStore(read.Entries[0].Value.Span) : null;
             var mark = await store.ReadAsync().ConfigureAwait(false);
+            if (mark.Length > 0 && StoreNumbers.Of(mark) != Number)
+                return $"it is store {StoreNumbers.Of(mark)} of a site, and was given as store {Number}: check the connection strings.";
             long? probes = recorded?.Probe is { } probe ? await store.CountProbesAsync(probe.Silo).ConfigureAwait(false) : null;
-            var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, mint());
+            var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, StoreNumbers.Name(mint(), Number));
             if (recorded is { IsFormatTwo: true }) judged = judged with { IsFormatTwo = true };
             if (judged == recorded && judged.IsSettled)
             {
@@ -74,7 +81,7 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
             }
 
             // Whatever the outcome, the next round rereads it: another silo of this site may have won.
-            var put = ArbiterTransaction.Empty.Put(OwnershipKeys.Store(site), read.Entries[0].Revision, OwnershipRecords.Encode(judged));
+            var put = ArbiterTransaction.Empty.Put(Key, read.Entries[0].Revision, OwnershipRecords.Encode(judged));
             await arbiter.CommitAsync(put, cancellationToken).ConfigureAwait(false);
         }
 

@@ -24,7 +24,7 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
                     var (group, call) = StoreCodec.DecodeExecute(payload);
                     // A fence returns the whole log and is only for this site's silos: nobody holds a group from across the link.
                     if (call.Kind == StoreRequestKind.Fence) throw new FormatException("a store is not fenced over the link.");
-                    StoreCodec.EncodeReply(response, await store.ExecuteAsync(group, call, cancellationToken).ConfigureAwait(false));
+                    StoreCodec.EncodeReply(response, await ExecuteAsync(group, call, cancellationToken).ConfigureAwait(false));
                     break;
                 case StoreCallKind.ReceiveCells:
                     var (of, holder, attempt, cells) = StoreCodec.DecodeReceive(payload);
@@ -49,4 +49,10 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
             throw new InvalidRequestException("payload", error.Message);
         }
     }
+
+    /// <summary>A group's old store answers as one that has lost it, so the holder takes it out of the set and begins a join.</summary>
+    private Task<LogReply> ExecuteAsync(GroupId group, StoreRequest call, CancellationToken cancellationToken) =>
+        call.Kind == StoreRequestKind.Append && store is ShardedStrongStore several && several.IsLeaving(group, call.StoreIncarnation)
+            ? Task.FromResult(new LogReply(LogStatus.OtherIncarnation, string.Empty, 0, default, 0, Log: null))
+            : store.ExecuteAsync(group, call, cancellationToken);
 }

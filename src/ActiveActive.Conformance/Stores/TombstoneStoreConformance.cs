@@ -123,7 +123,7 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
         }));
 
         var all = Lives([.. Enumerable.Range(0, 201)]).Encode();
-        Assert.Equal(all, (await store.Tombstones.Log.ReadAsync(5, early, default)).Retired.Lives.Encode());
+        Assert.Equal(all, (await store.Tombstones.ReadLivesAsync(5, early, default)).Retired.Lives.Encode());
         Assert.Equal((201L, 1), await store.ReadRetiredAsync(5) is var retired ? (retired.Version, retired.Lives.Intervals) : default);
         Assert.InRange((await LogAsync(store)).Length, 1, 100);
     }
@@ -133,7 +133,7 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
     {
         await using var store = await ConnectAsync();
         var first = await store.RetireAsync(5, store.Incarnation.Value, RetiredLives.None, Lives(1), areUntold: false);
-        var known = await store.Tombstones.Log.ReadAsync(5, null, default);
+        var known = await store.Tombstones.ReadLivesAsync(5, null, default);
         await store.RetireAsync(5, store.Incarnation.Value, first!, Lives(1, 3), areUntold: false);
 
         known = await AddAsync(store, await AddAsync(store, known, Lives(5)), Lives(7));
@@ -204,9 +204,9 @@ public abstract class TombstoneStoreConformance : ReplicatedStoreTests
 
     private static async Task<StoredLives> AddAsync(ReplicatedStore store, StoredLives? known, LifeSet lives)
     {
-        known ??= await store.Tombstones.Log.ReadAsync(5, null, default);
-        await store.Tombstones.Log.AddAsync(5, store.Incarnation.Value, known, lives, areUntold: false, default);
-        return await store.Tombstones.Log.ReadAsync(5, known, default);
+        known ??= await store.Tombstones.ReadLivesAsync(5, null, default);
+        await store.Tombstones.AddLivesAsync(5, store.Incarnation.Value, known, lives, areUntold: false, default);
+        return await store.Tombstones.ReadLivesAsync(5, known, default);
     }
 
     private static async Task<string[]> LogAsync(ReplicatedStore store) =>

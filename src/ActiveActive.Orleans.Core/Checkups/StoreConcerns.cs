@@ -8,7 +8,7 @@ namespace ActiveActive.Silo;
 internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time) : IConcernSource
 {
     private readonly Lock _gate = new();
-    private string? _incarnation;
+    private readonly Dictionary<int, string> _incarnations = [];
     private long? _changed;
     private (StoreStanding Standing, long At)? _unwell;
 
@@ -17,15 +17,19 @@ internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time
     {
         var concerns = new List<Concern>();
         var (runtime, standing) = (services.GetService<ReplicationRuntime>(), services.GetService<StoreStandings>()?.Worst);
-        var counted = runtime?.Watch.Counts is [var first, ..] ? first.Incarnation : null;
-        if (counted is not null && runtime!.Store.SettingsRefusal is { } refusal)
+        StoreShard[] stores = runtime?.Watch.Counts is [_, ..] ? [.. runtime.Store.Stores.Shards.Where(store => store.IsConnected)] : [];
+        if (stores.Length > 0 && runtime!.Store.SettingsRefusal is { } refusal)
             concerns.Add(new(
                 "StoreMisconfigured", "", $"uses a store whose settings have changed since it was admitted: {refusal}",
                 "change them back: no silo can start with them", IsCurrent: true, TimeSpan.Zero));
         lock (_gate)
         {
-            if (counted is not null && _incarnation is not null && counted != _incarnation) _changed = time.GetTimestamp();
-            _incarnation = counted ?? _incarnation;
+            foreach (var (number, incarnation) in stores.Select(store => (store.Number, store.Incarnation.Value)))
+            {
+                if (_incarnations.GetValueOrDefault(number, incarnation) != incarnation) _changed = time.GetTimestamp();
+                _incarnations[number] = incarnation;
+            }
+
             if (standing is { Trouble: not null, IsReturning: false }) _unwell = (standing, time.GetTimestamp());
             else if (_unwell is var (before, at) && Remembered(at) is { } ago)
                 concerns.Add(new(

@@ -63,6 +63,7 @@ public sealed record SiloSettings(
         .. OptionsSection.Describe<SharingOptions>("Sharing"),
         .. OptionsSection.Describe<MembershipOptions>("Membership"),
         .. OptionsSection.Describe<StoreOptions>("Store"),
+        .. OptionsSection.Describe<ShardOptions>("Store:Shards:{n}"),
         .. OptionsSection.Describe<ArbiterOptions>("Arbiter"),
         .. OptionsSection.Describe<StrongSection>("Strong"),
         .. OptionsSection.Describe<ReplicationSection>("Replication"),
@@ -133,6 +134,7 @@ public sealed record SiloSettings(
         StoreOptionsValidator.Validate(store, silo.ResponseTimeout, problems);
         ArbiterOptionsValidator.Validate(arbiter, problems);
         if (memory is not null) arbiter.Kind = ArbiterOptions.InMemory;
+        ShardOptionsValidator.Validate(store, arbiter, replication, problems);
         StrongSectionValidator.Validate(strong, arbiter, problems);
         ReplicationSectionValidator.Validate(
             replication, site, memory is null ? [.. link.Peers.Keys.Where(peer => SiteId.TryParse(peer, out _))] : null, problems);

@@ -1,6 +1,7 @@
 using System.Net;
 using ActiveActive.Arbitration;
 using ActiveActive.Operations;
+using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.InMemory;
 using ActiveActive.Silo.Journals;
@@ -89,7 +90,8 @@ internal static class SiloSetup
         var section = builder.Configuration.GetSection("SiteLink");
         builder.Services.AddSiteLink(section, link =>
         {
-            (link.Site, link.Name, link.ServiceId) = (settings.Silo.Site, settings.Silo.Name, settings.Silo.ServiceId);
+            (link.Site, link.Name) = (settings.Silo.Site, settings.Silo.Name);
+            link.ServiceId = ReplicatedKeys.Qualify(settings.Silo.ServiceId, settings.Replication.Partitions);
             link.FaultsEnabled = settings.Faults.Enabled;
             // If all silos of this site stop, a peer finds no other and stays until disconnected. Leave time for the rest of shutdown.
             if (string.IsNullOrWhiteSpace(section[nameof(link.DrainTimeout)])) link.DrainTimeout = settings.Silo.ShutdownTimeout / 5;
@@ -125,6 +127,7 @@ internal static class SiloSetup
         silo.AddSiteStore(settings.Store).AddStateClasses(settings.Store);
         silo.AddReplication(settings);
         silo.AddStrong(settings).AddSharing(settings.Sharing);
+        silo.AddShards(settings);
         silo.AddImport();
         silo.AddFaults(settings.Faults);
         SiloPackages.AddTo(silo, settings, packages);

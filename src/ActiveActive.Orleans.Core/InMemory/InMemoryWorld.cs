@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
@@ -84,6 +85,9 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 
     public MemoryStore Store { get; } = new();
 
+    /// <summary>Further stores, for silos with <see cref="MemoryStore.ConnectionString"/> in <c>Store:Shards</c>.</summary>
+    public ConcurrentDictionary<string, MemoryStore> Shards { get; } = new();
+
     /// <summary>The connection string of a real server that is used in place of <see cref="Store"/>; null for none.</summary>
     public string? Server { get; set; }
 
@@ -104,6 +108,8 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
         silo.GatewayPort ??= world.Ports.Take();
         var reach = ReachStore(store.CommandTimeout);
         (store.ConnectionString, store.Provider) = (reach.ConnectionString, reach.Provider);
+        foreach (var (number, shard) in store.Shards.Where(shard => shard.Value.ConnectionString == MemoryStore.ConnectionString))
+            shard.Provider = Shards.GetOrAdd(number, _ => new());
     }
 
     public ScriptedStoreOptions ReachStore(TimeSpan callTimeout) => new()

@@ -18,6 +18,7 @@ internal static class ReplicationHosting
         return silo.UseReplicatedState(peers, options =>
         {
             options.Store.ServiceId = settings.Silo.ServiceId;
+            options.Store.Partitions = section.Partitions;
             options.Store.Connection.ConnectionString = settings.Store.ConnectionString;
             options.Store.Connection.CallTimeout = settings.Store.CommandTimeout;
             // Anything weaker loses acknowledged writes if its process dies. Risk from power loss gets a start-up warning.

@@ -44,6 +44,10 @@ public sealed class ReplicationSection
     [Description("maximum parked events, in each of the 64 partitions")]
     public int MaxParked { get; set; } = 1_000;
 
+    /// <summary>Number of partitions: 64, 128 or 256. The same in all sites, for the life of the data.</summary>
+    [Description("number of partitions: 64, 128 or 256; the same in both sites, for the life of the data")]
+    public int Partitions { get; set; } = ReplicatedKeys.Partitions;
+
     /// <summary>Maximum conflicts listed per partition; a new one evicts the oldest.</summary>
     [Description("maximum conflicts listed, in each of the 64 partitions")]
     public int MaxConflicts { get; set; } = 4_096;
@@ -124,6 +128,7 @@ internal static class ReplicationSectionValidator
         if (!section.Enabled) return;
         Within("MaxStateBytes", section.MaxStateBytes, ReplicationBounds.StateBytes);
         Within("MaxDirtyGrains", section.MaxDirtyGrains, ReplicationBounds.DirtyGrains);
+        problems.Require(ReplicatedKeys.IsCount(section.Partitions), "Replication:Partitions", section.Partitions, "64, 128 or 256.");
         Within("MaxParked", section.MaxParked, ReplicationBounds.Records);
         Within("MaxConflicts", section.MaxConflicts, ReplicationBounds.Records);
         Within("ConflictsPerGrain", section.ConflictsPerGrain, ReplicationBounds.ConflictsPerGrain);

@@ -28,8 +28,12 @@ internal sealed record SiloSecurity(
         if (settings.Memory is not null) return new SiloSecurity(tls.Own, null, problems.Warnings);
 
         MembershipDatabase.Check(rule, "Membership:ConnectionString", settings.Membership.Invariant, settings.Membership.ConnectionString);
-        var store = settings.Store.ReadAddress();
-        rule.Check("Store:ConnectionString", settings.Store.ConnectionString, store.Hosts, store.UsesTls, store.TlsRemedy);
+        foreach (var (_, key, options) in ShardHosting.StoresOf(settings.Store))
+        {
+            var store = options.ReadAddress();
+            rule.Check($"{key}:ConnectionString", options.ConnectionString, store.Hosts, store.UsesTls, store.TlsRemedy);
+        }
+
         foreach (var (index, endpoint) in arbiter.Endpoints.Index()) rule.Check($"Arbiter:Endpoints:{index}", endpoint);
         if (settings.Replication.Enabled)
             foreach (var (site, hub) in settings.Replication.Hubs) Check(rule, $"Replication:Hubs:{site}", hub);

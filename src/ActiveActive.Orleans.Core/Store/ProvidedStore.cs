@@ -12,7 +12,7 @@ namespace ActiveActive.Silo;
 internal sealed class ProvidedStore(IStoreProvider provider) : IStoreHosting
 {
     /// <summary>Queries, and writes to users' indexes, may take so many times as long as other commands.</summary>
-    private const int ViewPatience = 4;
+    public const int ViewPatience = 4;
 
     private delegate ScriptedStoreOptions Reach(StoreDurability needed);
 

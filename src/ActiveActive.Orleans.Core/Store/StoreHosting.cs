@@ -31,10 +31,10 @@ internal static class StoreHosting
         return silo;
     }
 
-    /// <summary>Keeps strong state there too.</summary>
+    /// <summary>Keeps strong state there too. <see cref="ShardHosting"/> does that for several stores.</summary>
     public static ISiloBuilder AddStrongStore(this ISiloBuilder silo, StoreOptions store)
     {
-        store.Hosting.AddStrongStore(silo, store);
+        if (store.Shards.Count == 0) store.Hosting.AddStrongStore(silo, store);
         return silo;
     }
 }
@@ -61,12 +61,14 @@ internal sealed class StoreHealthCheck(ISiteNotes store, TimeProvider time, Stor
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        if (standings?.Worst is { Trouble: { } trouble } standing)
+        if (standings?.OfFirst is { Trouble: { } trouble } standing)
             return HealthCheckResult.Unhealthy($"the site's store {trouble}. To do: {standing.Remedy}.");
         try
         {
             await store.PingAsync().WaitAsync(Patience, time, cancellationToken);
-            return HealthCheckResult.Healthy();
+            // Still ready: the other sites reach the remaining stores through this silo.
+            return standings?.Worst is { Trouble: not null } further
+                ? HealthCheckResult.Degraded($"the site's store {further.Trouble}. To do: {further.Remedy}.") : HealthCheckResult.Healthy();
         }
         catch (Exception error) when (error is StoreException || StoreFailures.IsOfTheStore(error))
         {

@@ -40,6 +40,9 @@ public sealed class StoreOptions
     [Description("what a managed store's acknowledged writes survive, if it does not show that: PowerLoss or ProcessDeath")]
     public StoreDurability? Durability { get; set; }
 
+    /// <summary>The site's further stores, by their numbers from 1 to 15. <see cref="ConnectionString"/> is store 0.</summary>
+    public Dictionary<string, ShardOptions> Shards { get; set; } = [];
+
     /// <summary>The kind of store that the connection string is for; null for Redis.</summary>
     internal IStoreProvider? Provider
     {
@@ -60,28 +63,7 @@ internal static class StoreOptionsValidator
 {
     public static void Validate(StoreOptions options, TimeSpan responseTimeout, ConfigurationProblems problems)
     {
-        var example = StoreKinds.Of(options.ConnectionString) != StoreKinds.Postgres
-            ? "Example: 127.0.0.1:6379,password=… or, for passwords with a comma, Store:PasswordFile."
-            : "Example: Host=127.0.0.1;Database=shop;Username=shop with Store:PasswordFile.";
-        if (string.IsNullOrWhiteSpace(options.ConnectionString))
-        {
-            problems.Add("Store:ConnectionString", null, $"the site's Redis or PostgreSQL. {example}");
-        }
-        else
-        {
-            try
-            {
-                if (options.ReadAddress().HasPassword)
-                    problems.Require(
-                        options.PasswordFile.Length == 0, "Store:PasswordFile", options.PasswordFile,
-                        "Store:ConnectionString has a password, too: remove one of them.");
-            }
-            catch (FormatException error)
-            {
-                problems.AddSecret("Store:ConnectionString", options.ConnectionString, $"{error.Message}. {example}");
-            }
-        }
-
+        ValidateServer("Store", options, problems);
         SiloSettings.ValidateDuration(
             "Store:CommandTimeout", options.CommandTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(1), problems);
         problems.Require(options.CommandTimeout < responseTimeout, "Store:CommandTimeout", options.CommandTimeout,
@@ -89,8 +71,35 @@ internal static class StoreOptionsValidator
             + "Lower one or raise the other.");
         problems.Require(
             options.MaxStateBytes is >= 1024 and <= 64 * 1024 * 1024, "Store:MaxStateBytes", options.MaxStateBytes, "1024 to 67108864.");
+    }
+
+    /// <summary>The keys that each of a site's stores has.</summary>
+    public static void ValidateServer(string key, StoreOptions options, ConfigurationProblems problems)
+    {
+        var example = StoreKinds.Of(options.ConnectionString) != StoreKinds.Postgres
+            ? $"Example: 127.0.0.1:6379,password=… or, for passwords with a comma, {key}:PasswordFile."
+            : $"Example: Host=127.0.0.1;Database=shop;Username=shop with {key}:PasswordFile.";
+        if (string.IsNullOrWhiteSpace(options.ConnectionString))
+        {
+            problems.Add($"{key}:ConnectionString", null, $"the site's Redis or PostgreSQL. {example}");
+        }
+        else
+        {
+            try
+            {
+                if (options.ReadAddress().HasPassword)
+                    problems.Require(
+                        options.PasswordFile.Length == 0, $"{key}:PasswordFile", options.PasswordFile,
+                        $"{key}:ConnectionString has a password, too: remove one of them.");
+            }
+            catch (FormatException error)
+            {
+                problems.AddSecret($"{key}:ConnectionString", options.ConnectionString, $"{error.Message}. {example}");
+            }
+        }
+
         problems.Require(
-            options.Durability is not StoreDurability.None, "Store:Durability", options.Durability,
+            options.Durability is not StoreDurability.None, $"{key}:Durability", options.Durability,
             "PowerLoss or ProcessDeath, or leave it out. A store whose writes survive nothing cannot be used.");
     }
 }

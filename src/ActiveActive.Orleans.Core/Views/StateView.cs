@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using ActiveActive.Replication;
 using ActiveActive.Store;
 using Orleans.Metadata;
 
@@ -7,7 +8,7 @@ namespace ActiveActive.Silo.Views;
 /// <inheritdoc cref="IStateView{TState}"/>
 internal sealed class StateView<TState>(
     StateViews views, IGrainFactory grains, GrainTypeResolver types, SiloSettings settings, IHostApplicationLifetime silo,
-    TimeProvider time)
+    TimeProvider time, SiteLayout? layout = null)
     : IStateView<TState> where TState : class
 {
     private const int MaxLimit = 1_000;
@@ -22,29 +23,58 @@ internal sealed class StateView<TState>(
         where TGrain : IGrain
     {
         ArgumentNullException.ThrowIfNull(condition);
-        var (after, keeper) = (Check(query ??= new()), views.Of(typeof(TState)));
+        var (after, keepers) = (Check(query ??= new()), views.Of(typeof(TState)));
+        var keeper = keepers[0];
         if (!typeof(TGrain).IsInterface || !keeper.View.GrainClass.IsAssignableTo(typeof(TGrain)))
             throw new InvalidRequestException(nameof(TGrain), $"{typeof(TGrain).Name} is no interface of {keeper.View.GrainClass.Name}.");
         var reader = new ConditionReader(views.Json) { Needs = { StateViews.WordOf(keeper.View, keeper.Source) } };
         var filter = reader.Read(condition);
         try
         {
-            var (asked, asOf) = await WaitAsync(keeper, reader.Needs, query.MaxStaleness ?? TimeSpan.MaxValue, cancellationToken);
-            var found = await keeper.Table.FindAsync(filter, after, query.Limit + 1, cancellationToken);
-            // A silo with another version of the class may have begun to rewrite the rows, or a standby may have answered.
-            var standing = await keeper.Table.ReadStandingAsync(cancellationToken);
-            if (!(standing.AsOf >= asOf && reader.Needs.IsSubsetOf(standing.Shape))) throw Unavailable(keeper, standing, "is being built");
+            var before = await RequireAtRestAsync(keeper);
+            // A round from before a move says nothing of what has arrived since.
+            var most = new[] { query.MaxStaleness, layout?.SinceMove, TimeSpan.MaxValue }.Min()!.Value;
+            var shares = await Task.WhenAll(keepers.Where(each => before?.Used().Contains(each.Store) != false)
+                .Select(each => FindInAsync(each, most)));
+            if ((await RequireAtRestAsync(keeper))?.Moves != before?.Moves) throw Moving(keeper);
             var type = types.GetGrainType(keeper.View.GrainClass);
-            var ids = found.Take(query.Limit).Select(row => GrainId.Create(type, keeper.Source.KeyIn(row.Name)!));
+            var found = shares.SelectMany(share => share.Rows.Select(row => (row.Id, row.Name, share.Store)))
+                .GroupBy(row => row.Id).OrderBy(same => same.Key).ToArray();
+            // A store that came back with older data may have rows of grains that have left it.
+            var ids = from row in found.Take(query.Limit).SelectMany(same => same)
+                      let id = GrainId.Create(type, keeper.Source.KeyIn(row.Name)!)
+                      where before is null || row.Store == StoreOf(id, keeper.Source, before)
+                      select id;
             return new(
-                ids.Select(grains.GetGrain<TGrain>).ToArray(), found.Count > query.Limit ? found[^2].Id.ToString("N") : null,
-                asked > asOf ? asked - asOf : TimeSpan.Zero);
+                ids.Select(grains.GetGrain<TGrain>).ToArray(), found.Length > query.Limit ? found[query.Limit - 1].Key.ToString("N") : null,
+                shares.Max(share => share.Staleness));
         }
         catch (StoreException error)
         {
             throw new SiteUnavailableException($"the view '{keeper.View.Name}' is out of reach, or lacks an index: {error.Message}");
         }
+
+        async Task<(int Store, List<(Guid Id, string Name)> Rows, TimeSpan Staleness)> FindInAsync(ViewKeeper share, TimeSpan most)
+        {
+            var (asked, asOf) = await WaitAsync(share, reader.Needs, most, cancellationToken);
+            var rows = await share.Table.FindAsync(filter, after, query.Limit + 1, cancellationToken);
+            // A silo with another version of the class may have begun to rewrite the rows, or a standby may have answered.
+            var standing = await share.Table.ReadStandingAsync(cancellationToken);
+            if (!(standing.AsOf >= asOf && reader.Needs.IsSubsetOf(standing.Shape))) throw Unavailable(share, standing, "is being built");
+            return (share.Store, rows, asked > asOf ? asked - asOf : TimeSpan.Zero);
+        }
     }
+
+    private static int StoreOf(GrainId grain, ViewSource source, StoreLayout layout) => source.IsStrong
+        ? layout.Groups[StrongGroups.Of(grain, layout.Groups.Length).Value]
+        : layout.Partitions[new ReplicatedKeys("") { Count = layout.Partitions.Length }.PartitionFor(grain.ToString())];
+
+    private static SiteUnavailableException Moving(ViewKeeper keeper) =>
+        new($"the view '{keeper.View.Name}' is incomplete while 'operator spread' moves data between this site's stores.");
+
+    /// <returns>Null where there is one store.</returns>
+    private async Task<StoreLayout?> RequireAtRestAsync(ViewKeeper keeper) =>
+        layout is null ? null : await layout.RefreshAsync() is { Move: null } atRest ? atRest : throw Moving(keeper);
 
     /// <returns>The id after which the page begins.</returns>
     private static Guid Check(ViewQuery query) => query switch

@@ -5,13 +5,16 @@ using ActiveActive.Store;
 namespace ActiveActive.Silo.Views;
 
 /// <summary>Writes the rows of one view from the states that have changed. Thread-safe.</summary>
-internal sealed class ViewKeeper(DeclaredView view, IViewedStates states, IViewTable table, ViewJson json)
+internal sealed class ViewKeeper(DeclaredView view, int store, IViewedStates states, IViewTable table, ViewJson json)
 {
     private readonly GrainKeys _keys = new(view.GrainClass);
     private readonly Lock _gate = new();
     private Task _round = Task.CompletedTask;
 
     public DeclaredView View => view;
+
+    /// <summary>Each of a site's stores has a view of its own share.</summary>
+    public int Store => store;
 
     public ViewSource Source => states.Source;
 

@@ -49,7 +49,7 @@ internal sealed partial class ViewUpkeep(
 
     private async Task KeepAsync(ViewKeeper keeper, CancellationToken stopping)
     {
-        var name = keeper.View.Name;
+        var name = keeper.Store == 0 ? keeper.View.Name : $"{keeper.View.Name}/{keeper.Store}";
         var lag = _lags[name] = new(TimeSpan.Zero, time.GetTimestamp(), Trouble: null);
         for (var wasWorrying = false; ; await Task.Delay(Pause, time, stopping))
         {

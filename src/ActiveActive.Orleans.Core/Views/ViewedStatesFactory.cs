@@ -12,27 +12,27 @@ namespace ActiveActive.Silo.Views;
 internal sealed class ViewedStatesFactory(IServiceProvider services, GrainTypeResolver types, SiteProviders providers)
 {
     /// <returns>Null if the sites do not share the state, with this silo's settings.</returns>
-    public IViewedStates? For(DeclaredView view) => typeof(ViewedStatesFactory)
+    public IViewedStates? For(DeclaredView view, int store) => typeof(ViewedStatesFactory)
         .GetMethod(nameof(Make), BindingFlags.Instance | BindingFlags.NonPublic)!.MakeGenericMethod(view.State)
-        .CreateDelegate<Func<DeclaredView, GrainType, IViewedStates?>>(this)(view, types.GetGrainType(view.GrainClass));
+        .CreateDelegate<Func<DeclaredView, GrainType, int, IViewedStates?>>(this)(view, types.GetGrainType(view.GrainClass), store);
 
-    private IViewedStates? Make<T>(DeclaredView view, GrainType grain) where T : class => view.Declaration switch
+    private IViewedStates? Make<T>(DeclaredView view, GrainType grain, int store) where T : class => view.Declaration switch
     {
         ParameterInfo parameter when parameter.GetCustomAttribute<ReplicatedStateAttribute>() is { } replicated =>
             Replicated<T>(grain, parameter, replicated),
         _ when services.GetService<IGroupOwnership>() is null => null,
         ParameterInfo parameter when parameter.GetCustomAttribute<StrongStateAttribute>() is { } strong =>
-            Strong<T>(grain, strong.Name, CodecOf(strong)),
+            Strong<T>(grain, store, strong.Name, CodecOf(strong)),
         DeclaredState state when providers.SharedOf(view.GrainClass).Contains(state) =>
-            Strong<T>(grain, state.Name, state.IsTransactional ? providers.TransactionalForms : providers.FormsOf(state.Provider)),
+            Strong<T>(grain, store, state.Name, state.IsTransactional ? providers.TransactionalForms : providers.FormsOf(state.Provider)),
         _ => null,
     };
 
     private IStrongStateCodec CodecOf(StrongStateAttribute state) => services.GetRequiredService<IStrongStateCodec>() is var codec
         && codec is JsonStrongStateCodec json && state.ImportFrom is { } provider ? json.After(provider) : codec;
 
-    private ViewedStrongStates<T> Strong<T>(GrainType grain, string state, IStrongStateCodec codec) =>
-        ActivatorUtilities.CreateInstance<ViewedStrongStates<T>>(services, grain, state, codec);
+    private ViewedStrongStates<T> Strong<T>(GrainType grain, int store, string state, IStrongStateCodec codec) =>
+        ActivatorUtilities.CreateInstance<ViewedStrongStates<T>>(services, grain, store, state, codec);
 
     private ViewedReplicatedStates<T>? Replicated<T>(GrainType grain, ParameterInfo parameter, ReplicatedStateAttribute state)
         where T : class => services.GetService<ReplicationRuntime>() is not { } runtime ? null : new(

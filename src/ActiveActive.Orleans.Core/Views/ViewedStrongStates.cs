@@ -8,7 +8,7 @@ namespace ActiveActive.Silo.Views;
 /// <inheritdoc cref="IViewedStates"/>
 /// <remarks>A store in a group's in-sync set has every acknowledged write (S2), so the end of its log says what to wait for.</remarks>
 internal sealed class ViewedStrongStates<T>(
-    GrainType grain, string state, IStrongStateCodec codec, IGroupOwnership ownership, IArbiter arbiter, IGrainFactory grains)
+    GrainType grain, int store, string state, IStrongStateCodec codec, IGroupOwnership ownership, IArbiter arbiter, IGrainFactory grains)
     : IViewedStates
 {
     private const int MostSettled = 64;
@@ -29,7 +29,9 @@ internal sealed class ViewedStrongStates<T>(
         var lives = await ReadSetsAsync(cancellationToken);
         _heads = await table.ReadHeadsAsync(cancellationToken);
         if (lives is null) return "the arbiter does not answer";
-        if (ownership.Groups - _heads.Count(head => lives.Contains((head.Group, head.Life))) is > 0 and var behind)
+        var elsewhere = lives.Where(life => StoreNumbers.Of(life.Life) != store).Select(life => life.Group).ToHashSet();
+        _heads = [.. _heads.Where(head => !elsewhere.Contains(head.Group))];
+        if (ownership.Groups - elsewhere.Count - _heads.Count(head => lives.Contains((head.Group, head.Life))) is > 0 and var behind)
             return $"the site's store is not in sync for {behind} groups";
         try
         {

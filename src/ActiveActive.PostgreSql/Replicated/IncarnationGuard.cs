@@ -6,8 +6,16 @@ namespace ActiveActive.PostgreSql;
 /// <summary>Writes that run only under one incarnation (G5), and what follows when it has ended. Thread-safe.</summary>
 internal sealed class IncarnationGuard(PostgresStore store, Incarnations incarnations)
 {
-    public static PostgresAdmission Admitting(Incarnations incarnations) => async (server, calls, cancellationToken) =>
+    public static PostgresAdmission Admitting(Incarnations incarnations, int partitions) => async (server, calls, cancellationToken) =>
     {
+        // The schema has the usual ones.
+        if (partitions > ReplicatedKeys.Partitions)
+            await calls.WriteAsync(
+                """
+                WITH made AS (INSERT INTO aa.partition (number) SELECT generate_series(0, $1 - 1) ON CONFLICT DO NOTHING RETURNING number)
+                INSERT INTO aa.lives (partition) SELECT number FROM made
+                """,
+                [partitions], cancellationToken).ConfigureAwait(false);
         // The data decides, whatever the server says of itself.
         await HasAllAsync(incarnations, calls, cancellationToken).ConfigureAwait(false);
         var (found, refusal) = await incarnations.FindAsync(asked => calls.WriteAsync<string[]>(

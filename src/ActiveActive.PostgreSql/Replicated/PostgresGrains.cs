@@ -14,7 +14,7 @@ internal sealed class PostgresGrains(PostgresCalls store, IncarnationGuard guard
     [
         .. Enum.GetValues<GrainPart>().Select(part => new StoreLane<ReadRequest<string>, GrainRecord>(
             async batch => await GrainRows.ReadAsync(store, batch.Select(request => request.Key), part).ConfigureAwait(false),
-            new(part == GrainPart.Version ? 256 : 16, int.MaxValue, options.QueueLength * ReplicatedKeys.Partitions, 1), atOnce: 2)),
+            new(part == GrainPart.Version ? 256 : 16, int.MaxValue, options.QueueLength * options.Partitions, 1), atOnce: 2)),
     ];
 
     private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();

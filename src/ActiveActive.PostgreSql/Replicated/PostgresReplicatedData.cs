@@ -18,7 +18,7 @@ internal sealed class PostgresReplicatedData(PostgresStore store, IncarnationGua
 
     public IShippingTables Shipping { get; } = new PostgresShipping(store, guard);
 
-    public IDigestTable Digests { get; } = new PostgresDigests(store, new(options.ServiceId));
+    public IDigestTable Digests { get; } = new PostgresDigests(store, options.Keys);
 
     public ITombstoneTable Tombstones { get; } = new PostgresTombstones(store, guard, time);
 

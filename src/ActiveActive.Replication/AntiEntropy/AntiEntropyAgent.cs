@@ -123,7 +123,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     private static TaskCompletionSource NewWake() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Spread over the first period, so that a silo that starts does not compare everything at once.</summary>
-    private TimeSpan FirstLook(int partition) => runtime.Options.AntiEntropy.Period * (partition + 1) / ReplicatedKeys.Partitions;
+    private TimeSpan FirstLook(int partition) => runtime.Options.AntiEntropy.Period * (partition + 1) / runtime.Keys.Count;
 
     private async Task CareAsync(int partition, SiteId peer, Care care, CancellationToken cancellationToken)
     {

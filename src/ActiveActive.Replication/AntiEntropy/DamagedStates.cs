@@ -31,7 +31,7 @@ internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger 
 
             RequestContext.Set(ReadAgainRequest, key);
             if (theirs.Schema > 0) MissingStates.SendWithCall(key, theirs);
-            await replica.Merge(state, theirs.Schema > 0 ? [theirs] : [], runtime.Store.Incarnation.Value);
+            await replica.Merge(state, theirs.Schema > 0 ? [theirs] : [], runtime.Store.IncarnationOf(runtime.Keys.PartitionFor(grain)));
             return (await runtime.Store.Digests.ReadCheckedAsync(key, runtime.Stopping)).IsSound;
         }
         catch (Exception error) when (error is ActiveActiveException or OrleansException or TimeoutException or OperationCanceledException)

@@ -8,7 +8,7 @@ namespace ActiveActive.Replication;
 internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger logger)
 {
     private readonly Lock _gate = new();
-    private readonly Task[] _counting = [.. Enumerable.Repeat(Task.CompletedTask, ReplicatedKeys.Partitions)];
+    private readonly Task[] _counting = [.. Enumerable.Repeat(Task.CompletedTask, ReplicatedKeys.MostPartitions)];
 
     /// <summary>Digests of a partition's buckets.</summary>
     /// <exception cref="Store.StoreException">The store did not answer.</exception>

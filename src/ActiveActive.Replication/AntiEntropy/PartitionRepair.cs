@@ -24,7 +24,7 @@ internal sealed class PartitionRepair(
     private readonly ConcurrentDictionary<string, bool> _damaged = new(StringComparer.Ordinal);
 
     /// <summary>The local store incarnation under which everything is compared and merged.</summary>
-    private readonly string _incarnation = runtime.Store.Incarnation.Value;
+    private readonly string _incarnation = runtime.Store.IncarnationOf(partition);
 
     private long _grainsThere;
 

@@ -80,9 +80,5 @@ internal static class RepairMessage
         writer.Write(bytes);
     }
 
-    public static int ReadPartition(this BinaryReader reader)
-    {
-        var partition = reader.ReadByte();
-        return partition < ReplicatedKeys.Partitions ? partition : throw new FormatException($"{partition} is no partition.");
-    }
+    public static int ReadPartition(this BinaryReader reader) => reader.ReadByte();
 }

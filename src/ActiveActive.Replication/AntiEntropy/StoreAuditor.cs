@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// Finds from the data that this site's store has lost writes without saying so (G3, G5). A running silo knows what the store acknowledged
+/// Finds from the data that a site's store has lost writes without saying so (G3, G5). A running silo knows what the store acknowledged
 /// to it. A starting silo knows nothing, so it asks the other sites what they have received from this store.
 /// </summary>
-internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShard shard, ILogger logger)
 {
     /// <summary>The store's settings can change while it runs, and are read again after so many audits.</summary>
     private const int AuditsPerSettings = 5;
@@ -20,18 +20,18 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger l
     private static readonly TimeSpan Recording = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly int[] Partitions = [.. Enumerable.Range(0, ReplicatedKeys.Partitions)];
+    private readonly int[] _partitions = [.. Enumerable.Range(0, runtime.Keys.Count)];
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        await runtime.Store.Vouched.Value;
+        if (shard.IsConnected) await shard.Vouched.Value;
         using var timer = new PeriodicTimer(Period, runtime.Time);
         for (var audit = 1L; await timer.WaitForNextTickAsync(cancellationToken); audit++)
         {
             try
             {
-                await runtime.Store.AuditAsync(cancellationToken);
-                if (audit % AuditsPerSettings == 0) await runtime.Store.RereadSettingsAsync(cancellationToken);
+                await shard.AuditAsync(cancellationToken);
+                if (audit % AuditsPerSettings == 0) await shard.Data.Session.RereadSettingsAsync(cancellationToken);
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)
             {
@@ -46,7 +46,7 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger l
     /// </summary>
     public async Task AskOtherSitesAsync()
     {
-        var incarnation = runtime.Store.Incarnation;
+        var incarnation = shard.Incarnation;
         if (incarnation.Reason is StoreIncarnationReason.Lost or StoreIncarnationReason.Empty) return;
         try
         {
@@ -71,15 +71,16 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger l
         var began = runtime.Time.GetTimestamp();
         while (true)
         {
-            var behind = (await runtime.Store.Counts.ReadAsync(Partitions, runtime.Stopping))
+            var own = _partitions.Where(partition => runtime.Store.Stores.ShardOf(partition) == shard);
+            var behind = (await runtime.Store.Counts.ReadAsync(own, runtime.Stopping))
                 .Where(count => count.Incarnation == incarnation && count.Confirmed < received[count.Partition])
-                .Where(count => count.Dirty == 0 || !runtime.Store.ClaimsToLoseNothing).ToArray();
+                .Where(count => count.Dirty == 0 || !shard.ClaimsToLoseNothing).ToArray();
             if (behind is not [var first, ..]) return;
             if (runtime.Time.GetElapsedTime(began) >= Recording)
             {
                 var evidence = $"site {peer} has event {received[first.Partition]} of partition {first.Partition}, and the store knows "
                     + $"of none after {first.Confirmed}";
-                await runtime.Store.CondemnAsync(incarnation, evidence, runtime.Stopping);
+                await shard.CondemnAsync(incarnation, evidence, runtime.Stopping);
                 return;
             }
 
@@ -98,8 +99,8 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, ILogger l
         {
             var link = runtime.Link.GetPeer(peer);
             await link.WaitForConnectionAsync(either.Token);
-            await link.CallAsync(ProgressHandler.Name, ProgressHandler.WriteRequest(incarnation, Partitions), answer, limit, either.Token);
-            return Array.ConvertAll(Partitions, p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]));
+            await link.CallAsync(ProgressHandler.Name, ProgressHandler.WriteRequest(incarnation, _partitions), answer, limit, either.Token);
+            return Array.ConvertAll(_partitions, p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]));
         }
         catch (Exception error) when (error is ActiveActiveException or OperationCanceledException)
         {

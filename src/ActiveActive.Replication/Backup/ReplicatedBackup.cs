@@ -35,16 +35,28 @@ public static class ReplicatedBackup
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(backup);
-        return SaveAsync(RedisReplicatedData.ToRead(store, serviceId), serviceId, backup, cancellationToken);
+        return SaveAsync(RedisReplicatedData.ToRead(store, new() { ServiceId = serviceId }), serviceId, backup, cancellationToken);
     }
 
     /// <summary>The same from any kind of store.</summary>
     internal static async Task<IReadOnlyList<string>> SaveAsync(
         IReplicatedData store, string serviceId, IRecordWriter backup, CancellationToken cancellationToken)
     {
-        var (keys, damaged) = (new ReplicatedKeys(serviceId), new List<string>());
-        for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
+        var notes = await LayoutNotes.ReadAsync(store, cancellationToken).ConfigureAwait(false);
+        if (notes is { Partitions: > ReplicatedKeys.Partitions } or { Layout: not null })
+            throw new ConflictException("this site has several stores, or more than 64 partitions: use 'operator backup'.");
+        return await SaveAsync(_ => store, new ReplicatedKeys(serviceId), backup, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The same from the store of each partition.</summary>
+    internal static async Task<IReadOnlyList<string>> SaveAsync(
+        Func<int, IReplicatedData> storeOf, ReplicatedKeys keys, IRecordWriter backup, CancellationToken cancellationToken)
+    {
+        if (keys.Count != ReplicatedKeys.Partitions) await backup.RequireVersionTwoAsync(cancellationToken).ConfigureAwait(false);
+        var damaged = new List<string>();
+        for (var partition = 0; partition < keys.Count; partition++)
         {
+            var store = storeOf(partition);
             var marks = await SaveGrainsAsync(store.Grains, keys, partition, backup, damaged, cancellationToken).ConfigureAwait(false);
             // After the grains, so that it includes the lives of any grain that was collected before its turn.
             var lives = (await new RetiredLivesLog(store.Tombstones).ReadAsync(partition, null, cancellationToken).ConfigureAwait(false))

@@ -16,9 +16,6 @@ namespace ActiveActive.Replication;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicatedRestore : IAsyncDisposable
 {
-    /// <summary>A server limits the fields a script can write at once; a grain may remember many more operations.</summary>
-    private const int OperationsAtOnce = 200;
-
     private const int WritesAtOnce = 256;
     private const int BytesAtOnce = 8 << 20;
 
@@ -113,19 +110,10 @@ public sealed class ReplicatedRestore : IAsyncDisposable
     private async Task WriteGrainAsync(int partition, BackupRecord record)
     {
         var grain = GrainHash.FromBackup(record);
-        var portions = grain.Operations.Count == 0 ? [[]] : grain.Operations.Chunk(OperationsAtOnce).ToArray();
-        for (var version = 0; version < portions.Length; version++)
+        var key = _store.Keys.FromShortName(partition, record.Name);
+        for (var version = 0; version < GrainCopy.WritesOf(grain); version++)
         {
-            var commit = await _store.WriteAsync(partition, new GrainWrite
-            {
-                Key = _store.Keys.FromShortName(partition, record.Name), Incarnation = _incarnation, ExpectedVersion = version,
-                Name = grain.WriteName, Schema = grain.Schema, State = grain.State, Life = "", LastDot = 0, Digest = grain.Digest,
-                DigestBefore = version == 0 ? GrainDigest.Absent : grain.Digest, IsTombstone = grain.Digest == GrainDigest.Absent,
-                Operations = portions[version], OperationCount = grain.OperationCount, Lost = grain.Lost,
-                Eviction = grain.Archived == default ? null : new Eviction([], grain.Archived),
-                Conflicts = version == 0 && grain.Conflicts.Count > 0
-                    ? new ConflictEntries([.. grain.Conflicts.Select(AtItsTime)], grain.ConflictCount, 0, []) : null,
-            }).ConfigureAwait(false);
+            var commit = await _store.WriteAsync(partition, GrainCopy.Write(grain, version, key, _incarnation)).ConfigureAwait(false);
             // A later version already exists when an interrupted restore is rerun.
             if (commit.Status != GrainCommitStatus.Committed && (commit.Status != GrainCommitStatus.Conflict || commit.Version <= version))
                 throw Refused($"a state ({commit.Status})");
@@ -134,7 +122,4 @@ public sealed class ReplicatedRestore : IAsyncDisposable
 
     private static StoreException Refused(string what) => new(
         CallOutcome.NotApplied, $"the store refused {what}: it restarted, or another client is writing to it. Start the restore again.");
-
-    private static ConflictSlot AtItsTime(ConflictSlot slot) =>
-        slot with { At = ConflictRecord.Decode(slot.Content.Span)?.At.ToUnixTimeMilliseconds() ?? 0 };
 }

@@ -30,7 +30,7 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
             : ConflictMark.TryParse(query.After, out var place)
             ? place : throw new InvalidRequestException("after", "this is not a valid page cursor.");
         IEnumerable<int> partitions = query.Grain.Length > 0
-            ? [ReplicatedKeys.PartitionOf(query.Grain)] : Enumerable.Range(0, ReplicatedKeys.Partitions);
+            ? [runtime.Keys.PartitionFor(query.Grain)] : Enumerable.Range(0, runtime.Keys.Count);
         var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : Portion;
         var portions = await Task.WhenAll(
             partitions.Select(p => runtime.Store.Conflicts.ListAsync(p, after, query.Since, query.Until, portion)));
@@ -104,7 +104,7 @@ public readonly record struct ConflictMark(long At, int Partition, string Name) 
         if (text.Split(':', 3) is not [var at, var partition, var name]
             || !long.TryParse(at, NumberStyles.None, CultureInfo.InvariantCulture, out var time)
             || !int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            || number >= ReplicatedKeys.Partitions)
+            || number >= ReplicatedKeys.MostPartitions)
             return false;
         mark = new ConflictMark(time, number, name);
         return true;

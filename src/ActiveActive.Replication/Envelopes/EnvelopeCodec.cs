@@ -38,6 +38,8 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
                 + "a shorter key.");
     }
 
+    internal int Partitions { get; init; } = ReplicatedKeys.Partitions;
+
     /// <summary>Writes and signs.</summary>
     /// <param name="delta">The content.</param>
     /// <param name="hub">Name of the hub it is for.</param>
@@ -89,7 +91,7 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         }
     }
 
-    private static bool TryParse(ReadOnlyMemory<byte> content, out ShippedDelta? delta)
+    private bool TryParse(ReadOnlyMemory<byte> content, out ShippedDelta? delta)
     {
         delta = null;
         var at = content.Span;
@@ -100,7 +102,7 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
             || !Get(ref at, out int schema) || !Get(ref at, out string life) || !Get(ref at, out long from) || !Get(ref at, out long to)
             || !Get(ref at, out long since) || !Get(ref at, out int length) || length != at.Length)
             return false;
-        if ((uint)partition >= ReplicatedKeys.Partitions || number < 0 || after < 0 || after > number || from < 0 || to < from
+        if ((uint)partition >= Partitions || number < 0 || after < 0 || after > number || from < 0 || to < from
             || schema < 1) return false;
         delta = new ShippedDelta
         {

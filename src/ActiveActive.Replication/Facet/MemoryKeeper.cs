@@ -78,16 +78,17 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
             return false;
         });
         // No more at once than one partition's queue holds: the store sheds the rest.
-        foreach (var together in aging.Chunk(runtime.Options.Store.QueueLength))
-        {
-            // The answer is as old as the request, and belongs to the store known at that time.
-            var (sent, incarnation) = (runtime.Time.GetTimestamp(), runtime.Store.Incarnation.Value);
-            var found = await Task.WhenAll(together.Select(memory => runtime.Store.LookAsync(memory.Partition, memory.Key)));
-            for (var i = 0; i < together.Length; i++) together[i].OnFound(found[i], incarnation, sent);
-        }
+        foreach (var together in aging.Chunk(runtime.Options.Store.QueueLength)) await Task.WhenAll(together.Select(LookAsync));
     }
 
     public void Dispose() => _signal.Dispose();
+
+    private async Task LookAsync(IKeptMemory memory)
+    {
+        // The answer is as old as the request, and belongs to the store known at that time.
+        var (sent, incarnation) = (runtime.Time.GetTimestamp(), runtime.Store.IncarnationOf(memory.Partition));
+        memory.OnFound(await runtime.Store.LookAsync(memory.Partition, memory.Key), incarnation, sent);
+    }
 }
 
 /// <summary>An activation's copy of the stored state, as <see cref="MemoryKeeper"/> sees it. Thread-safe.</summary>

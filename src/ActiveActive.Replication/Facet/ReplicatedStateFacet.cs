@@ -35,7 +35,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         var grain = context.GrainId.ToString();
         Key = runtime.Keys.Grain(grain, name).ToString();
         _grainAt = Key.Length - grain.Length;
-        _partition = ReplicatedKeys.PartitionOf(grain);
+        _partition = runtime.Keys.PartitionFor(grain);
         _replica = new GrainReplica<T>(
             Key, schema, runtime.Limits, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), conflicts);
         (Loader, Memory) = (new(this), new(this));
@@ -165,8 +165,7 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     public async Task<BuriedGrain?> BuryAsync(string incarnation, long retired)
     {
-        await Loader.ExpectAsync(incarnation);
-        await Loader.LoadAsync();
+        await Loader.PrepareRemovalAsync(incarnation);
         var burial = new AwaitedBurial<T>(await _runtime.Retired.GetAsync(_partition, retired));
         Enqueue(burial);
         await burial.Task;
@@ -175,8 +174,7 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     public async Task ForgetAsync(string incarnation, long retired)
     {
-        await Loader.ExpectAsync(incarnation);
-        await Loader.LoadAsync();
+        await Loader.PrepareRemovalAsync(incarnation);
         var forgetting = new AwaitedForgetting<T>(await _runtime.Retired.GetAsync(_partition, retired));
         Enqueue(forgetting);
         await forgetting.Task;

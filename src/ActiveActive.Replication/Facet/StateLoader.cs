@@ -33,7 +33,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <summary>Ensures that what follows runs on a state read under this incarnation.</summary>
     public async Task ExpectAsync(string incarnation)
     {
-        await facet.Runtime.Store.ExpectAsync(incarnation);
+        await facet.Runtime.Store.ExpectAsync(facet.Partition, incarnation);
         if (DamagedStates.IsToBeReadAgain(facet.Key))
         {
             await ReadAgainAsync();
@@ -43,6 +43,14 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         if (facet.Replica.Expect(incarnation)) _came = MissingStates.CameWithCall(facet.Key);
         // Not awaited: the queue of a busy grain may never empty. The next request runs after the read anyway.
         _ = facet.RunAsync();
+    }
+
+    /// <summary>Refuses early while the partition moves: a write that the store refuses would take callers' changes with it.</summary>
+    public async Task PrepareRemovalAsync(string incarnation)
+    {
+        ConnectedStore.Require(facet.Partition, facet.Runtime.Store.Stores.RouteOf(facet.Partition), PartitionNeed.OnlyCopy);
+        await ExpectAsync(incarnation);
+        await LoadAsync();
     }
 
     public async Task LoadAsync()
@@ -68,14 +76,14 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         GrainRecord record;
         do
         {
-            incarnation = facet.Runtime.Store.Incarnation.Value;
+            incarnation = facet.Runtime.Store.IncarnationOf(facet.Partition);
             // Retired lives first, then the grain: if it is missing then, it was removed under lives that are known.
             retired = await facet.Runtime.Retired.GetAsync(facet.Partition);
             record = await ReadStoredAsync();
             // The read may find that the incarnation has changed. An emptied store mistaken for the old one would report no such grain, and
             // nobody would ask the other site for it.
         }
-        while (facet.Runtime.Store.Incarnation.Value != incarnation);
+        while (facet.Runtime.Store.IncarnationOf(facet.Partition) != incarnation);
         var isDamaged = IsDamaged(record);
         if (facet.Replica.IsSettling(incarnation))
         {

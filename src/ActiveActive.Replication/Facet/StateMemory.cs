@@ -100,11 +100,12 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
 
     public async Task CompareAsync()
     {
-        var incarnation = facet.Runtime.Store.Incarnation.Value;
+        var incarnation = facet.Runtime.Store.IncarnationOf(facet.Partition);
         // Damaged metadata is reset and then differs from memory, so the grain is read and repaired.
         var found = await facet.Runtime.Store.ReadRenewedAsync(facet.Partition, facet.Key, facet.Runtime.Store.ReadVersionAsync);
         // The version went down. Before trusting that, check that this is still the same store.
-        if (found.Version < facet.Replica.Version) await facet.Runtime.Store.RecognizeAsync();
+        if (found.Version < facet.Replica.Version)
+            await facet.Runtime.Store.Stores.ShardOf(facet.Partition).Data.Session.RecognizeAsync(default);
         facet.Runtime.Metrics.Remembered(facet.Replica.OnCompared(found, incarnation) ? MemoryComparison.Same : MemoryComparison.Behind);
     }
 

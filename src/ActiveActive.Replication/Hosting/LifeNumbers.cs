@@ -8,7 +8,7 @@ internal sealed class LifeNumbers(Func<ReplicatedStore> store, SiteId site) : ID
 {
     private const int Block = 64;
 
-    private readonly Counter[] _counters = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(_ => new Counter())];
+    private readonly Counter[] _counters = [.. Enumerable.Range(0, ReplicatedKeys.MostPartitions).Select(_ => new Counter())];
 
     /// <summary>A life never used before; null when the store's incarnation changed meanwhile.</summary>
     /// <exception cref="Store.StoreException">The store did not answer.</exception>
@@ -18,7 +18,7 @@ internal sealed class LifeNumbers(Func<ReplicatedStore> store, SiteId site) : ID
         await counter.Gate.WaitAsync();
         try
         {
-            var incarnation = store().Incarnation.Value;
+            var incarnation = store().IncarnationOf(partition);
             while (counter.Unused.TryDequeue(out var unused))
                 if (unused.Incarnation == incarnation) return unused;
             if (counter.Next > counter.Last || counter.Incarnation != incarnation)

@@ -40,8 +40,7 @@ public static class ReplicatedStateHostingExtensions
         services.AddSingleton<IConfigurationValidator, ReplicatedGrainsCheck>();
         services.AddSingleton<ReplicationMetrics>();
         services.AddSingleton(
-            provider => new ReplicaDirectory(
-                new ReplicatedKeys(provider.GetRequiredService<IOptions<ReplicationOptions>>().Value.Store.ServiceId)));
+            provider => new ReplicaDirectory(provider.GetRequiredService<IOptions<ReplicationOptions>>().Value.Store.Keys));
         services.AddSingleton<RememberedStates>();
         services.AddSingleton<BothSitesWarnings>();
         services.AddSingleton<StateKinds>().AddSingleton<IStateKinds>(provider => provider.GetRequiredService<StateKinds>());

@@ -23,9 +23,9 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     private readonly Lazy<ISiteLink> _link;
     private readonly IClusterMembershipService _membership;
     private readonly ILoggerFactory _loggers;
-    private readonly StoreAuditor _auditor;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<SiteId, (string Name, int Partitions)> _hubs = [];
+    private readonly List<StoreAuditor> _auditors = [];
     private ReplicatedStore? _store;
     private volatile PartitionMap _map = PartitionMap.Empty;
     private long _dealtAt;
@@ -49,7 +49,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         (Site, _link, _membership, Silo, Grains, Time, Metrics, _loggers) =
             (site.Site, new Lazy<ISiteLink>(services.GetRequiredService<ISiteLink>), membership, silo.SiloAddress, grains, time, metrics,
                 loggers);
-        Keys = new ReplicatedKeys(_options.Store.ServiceId);
+        Keys = _options.Store.Keys;
         (Directory, Remembered) = (directory, remembered);
         Memory = new MemoryAge((long)(_options.MaxMemoryAge.TotalSeconds * time.TimestampFrequency));
         Limits = ReplicaLimits.Default with
@@ -59,7 +59,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             MaxClockAhead = _options.MaxClockAhead,
             MaxQueue = _options.MaxChangesPerGrain
         };
-        Codec = new EnvelopeCodec(_options.Keys!, Limits.Decoding.MaxBytes);
+        Codec = new EnvelopeCodec(_options.Keys!, Limits.Decoding.MaxBytes) { Partitions = Keys.Count };
         _hubs[Site] = Describe(_options.Hub!);
         foreach (var (peer, hub) in _options.Peers) _hubs[peer] = Describe(hub);
         Lives = new LifeNumbers(() => Store, Site);
@@ -75,7 +75,6 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         Digests = new DigestKeeper(this, loggers.CreateLogger<DigestKeeper>());
         Missing = new MissingStates(this, loggers.CreateLogger<MissingStates>());
         AntiEntropy = new AntiEntropyAgent(this, loggers.CreateLogger<AntiEntropyAgent>());
-        _auditor = new StoreAuditor(this, loggers.CreateLogger<StoreAuditor>());
         Watch = new ReplicationWatch(this, loggers.CreateLogger<ReplicationWatch>());
         Reports = new ReportReader(this, silo, services);
         Keeper = new MemoryKeeper(this);
@@ -150,6 +149,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     {
         lifecycle.Subscribe(
             nameof(ReplicationRuntime), ServiceLifecycleStage.RuntimeStorageServices, ConnectAsync, _ => Task.CompletedTask);
+        // Again once it is joining: from then on, a move to a store that it lacks waits for it.
+        lifecycle.Subscribe(nameof(LayoutNotes), ServiceLifecycleStage.ApplicationServices, RequireLayoutAsync);
         lifecycle.Subscribe(nameof(RelayAgent), ServiceLifecycleStage.Active, _ => StartAsync(), _ => StopAsync());
     }
 
@@ -191,7 +192,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         _stopping.Dispose();
     }
 
-    private static (string Name, int Partitions) Describe(Action<EventHubStreamOptions> configure)
+    private (string Name, int Partitions) Describe(Action<EventHubStreamOptions> configure)
     {
         var hub = new EventHubStreamOptions();
         configure(hub);
@@ -199,7 +200,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         var name = hub.Hub
             ?? hub.ConnectionString?.Split(';').FirstOrDefault(
                 p => p.StartsWith(EntityPath, StringComparison.OrdinalIgnoreCase))?[EntityPath.Length..] ?? "";
-        return (name, hub.PartitionCount ?? ReplicationOptions.DefaultHubPartitions);
+        return (ReplicatedKeys.Qualify(name, Keys.Count), hub.PartitionCount ?? ReplicationOptions.DefaultHubPartitions);
     }
 
     private async Task ConfirmAsync(SiteId peer, byte[] request, CancellationToken cancellationToken)
@@ -244,14 +245,24 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             }
         }
 
-        // Not awaited here: the site link starts after the silo.
-        _store.Vouched = new Lazy<Task>(() => Task.Run(_auditor.AskOtherSitesAsync));
+        await RequireLayoutAsync(cancellationToken);
+        foreach (var shard in _store.Stores.Shards)
+        {
+            var auditor = new StoreAuditor(this, shard, _loggers.CreateLogger<StoreAuditor>());
+            _auditors.Add(auditor);
+            // Not awaited here: the site link starts after the silo.
+            shard.Vouched = new Lazy<Task>(() => Task.Run(auditor.AskOtherSitesAsync));
+        }
+
         var notes = await _store.ReadClassNotesAsync(cancellationToken);
         await Formats.ReadAsync(notes, cancellationToken);
         await Kinds.CompareAsync(_store, notes, cancellationToken);
         await Sites.RegisterConfiguredAsync(Silo.ToString(), cancellationToken);
         if (_store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, Site, _store.DurabilityName);
     }
+
+    private async Task RequireLayoutAsync(CancellationToken cancellationToken) =>
+        await (await LayoutNotes.ReadAsync(Store.Data, cancellationToken)).RequireAsync(Store.Data, Site, _options.Store);
 
     private Task StartAsync()
     {
@@ -261,7 +272,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         _comparing = Task.Run(() => AntiEntropy.RunAsync(_stopping.Token));
         _keeping = Task.Run(() => Keeper.RunAsync(_stopping.Token));
         _agreeing = Task.Run(() => Formats.RunAsync(_stopping.Token));
-        _auditing = Task.Run(() => _auditor.RunAsync(_stopping.Token));
+        _auditing = Task.Run(() => Task.WhenAll(_auditors.Select(auditor => auditor.RunAsync(_stopping.Token))));
         return Task.CompletedTask;
     }
 
@@ -293,7 +304,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             }
 
             var now = Time.GetElapsedTime(started);
-            var map = PartitionMap.Of([.. _active.Keys], HubPartitions(Site), silo => joining.ShareOf(silo, now));
+            var map = PartitionMap.Of([.. _active.Keys], HubPartitions(Site), silo => joining.ShareOf(silo, now), Keys.Count);
             if (!map.IsDealtAs(_map)) Volatile.Write(ref _dealtAt, Time.GetTimestamp());
             _map = map;
             Relay.OnMapChanged();

@@ -59,7 +59,7 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
             throw new InvalidRequestException("most", $"{most} is out of range: 1 to {ParkedPage.MaxEvents}.");
         var (partition, last) = ReadPlace(after);
         var items = new List<ParkedEntry>();
-        var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(partition, ReplicatedKeys.Partitions - partition));
+        var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(partition, Runtime.Keys.Count - partition));
         foreach (var count in counts.Where(c => c.Parked > 0))
         {
             foreach (var id in await Runtime.Store.Parking.ListAsync(count.Partition))
@@ -116,19 +116,19 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
 
     private static string PlaceOf(int partition, string id) => string.Create(CultureInfo.InvariantCulture, $"{partition}:{id}");
 
-    private static (int Partition, string Id) ReadPlace(string place)
+    private (int Partition, string Id) ReadPlace(string place)
     {
         if (place.Length == 0) return (0, "");
         var colon = place.IndexOf(':', StringComparison.Ordinal);
         return colon > 0 && int.TryParse(place.AsSpan(0, colon), NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-            && (uint)partition < ReplicatedKeys.Partitions
+            && (uint)partition < Runtime.Keys.Count
             ? (partition, place[(colon + 1)..])
             : throw new InvalidRequestException("after", "this is not a valid page cursor.");
     }
 
-    private static void RequirePartition(int partition)
+    private void RequirePartition(int partition)
     {
-        if ((uint)partition >= ReplicatedKeys.Partitions)
-            throw new InvalidRequestException("partition", $"{partition} is not a partition: use 0 to {ReplicatedKeys.Partitions - 1}.");
+        if ((uint)partition >= Runtime.Keys.Count)
+            throw new InvalidRequestException("partition", $"{partition} is not a partition: use 0 to {Runtime.Keys.Count - 1}.");
     }
 }

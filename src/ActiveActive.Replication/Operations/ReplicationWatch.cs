@@ -121,9 +121,9 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
 
     private async Task ConfirmAsync(SiteId peer, CancellationToken cancellationToken)
     {
-        // Numbers are per store incarnation; all partitions share one, except just after a store lost data.
+        // Numbers are per store incarnation; the partitions of a store share one, except just after it lost data.
         var asked = runtime.Relay.Owned.Where(r => r.Unconfirmed.NeedsConfirmation)
-            .GroupBy(r => r.Head.Incarnation is { Length: > 0 } incarnation ? incarnation : runtime.Store.Incarnation.Value,
+            .GroupBy(r => r.Head.Incarnation is { Length: > 0 } incarnation ? incarnation : runtime.Store.IncarnationOf(r.Partition),
                 StringComparer.Ordinal);
         foreach (var group in asked.ToArray()) await ConfirmAsync(peer, group.Key, [.. group], cancellationToken);
     }

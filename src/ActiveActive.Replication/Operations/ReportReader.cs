@@ -44,12 +44,12 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
         var at = runtime.Time.GetUtcNow();
         var active = runtime.ActiveSilos;
         // Read before the silos are asked: whatever leaves the store meanwhile is counted by them. The other order would miss it.
-        var counts = await runtime.Store.Counts.ReadAsync(Enumerable.Range(0, ReplicatedKeys.Partitions));
+        var counts = await runtime.Store.Counts.ReadAsync(Enumerable.Range(0, runtime.Keys.Count));
         var outbox = await OutboxAsync(counts);
         var asked = active.Select(s => AskAsync(s.Key)).ToArray();
         var answers = await Task.WhenAll(asked);
         var silos = answers.OfType<SiloFigures>().ToArray();
-        var everyoneAnswered = silos.SelectMany(s => s.Owned).Distinct().Count() == ReplicatedKeys.Partitions;
+        var everyoneAnswered = silos.SelectMany(s => s.Owned).Distinct().Count() == runtime.Keys.Count && !runtime.Store.IsMoving;
         var now = runtime.Time.GetUtcNow();
         long Since(Func<PartitionCounts, long> time) =>
             counts.Select(time).Where(t => t > 0).DefaultIfEmpty(now.ToUnixTimeMilliseconds()).Min();

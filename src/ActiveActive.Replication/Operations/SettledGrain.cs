@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
@@ -14,12 +13,11 @@ namespace ActiveActive.Replication;
 internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledGrain
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-    private static readonly int[] Partitions = [.. Enumerable.Range(0, ReplicatedKeys.Partitions)];
 
     /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
     private SettledHistory _history = new();
-    private string _incarnation = "";
+    private string[] _incarnations = [];
     private Task<DateTimeOffset?> _asking = Task.FromResult<DateTimeOffset?>(null);
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
@@ -41,10 +39,12 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
             // Shipped writes count as waiting until the store is told, which happens only now and then.
             await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
             var at = Runtime.Time.GetUtcNow();
-            var counts = await Runtime.Store.Counts.ReadAsync(Partitions);
+            var wasMoving = Runtime.Store.IsMoving;
+            var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(0, Runtime.Keys.Count));
             // Ship numbers begin again with each.
-            if (_incarnation != Runtime.Store.Incarnation.Value) (_incarnation, _history) = (Runtime.Store.Incarnation.Value, new());
-            if (counts.All(c => c.Incarnation == _incarnation || c.Incarnation.Length == 0))
+            string[] incarnations = [.. counts.Select(c => Runtime.Store.IncarnationOf(c.Partition))];
+            if (!_incarnations.SequenceEqual(incarnations)) (_incarnations, _history) = (incarnations, new());
+            if (!wasMoving && !Runtime.Store.IsMoving && counts.All(c => c.Incarnation == incarnations[c.Partition] || c.Incarnation is ""))
                 _history.Saw(at, counts.Select(c => c.OldestDirty), [.. counts.Select(c => c.Confirmed)]);
             return _history.Until(await Task.WhenAll(Runtime.Peers.Select(AppliedAsync)));
         }
@@ -65,11 +65,15 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
 
     private async Task<long[]> AppliedAsync(SiteId peer)
     {
-        var answer = new ArrayBufferWriter<byte>(sizeof(long) * Partitions.Length);
-        await Runtime.Link.GetPeer(peer).CallAsync(
-            SettledHandler.Name, ProgressHandler.WriteRequest(_incarnation, Partitions), answer, Patience,
-            CancellationToken.None);
-        return [.. Partitions.Select(p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]))];
+        var applied = new long[_incarnations.Length];
+        await Task.WhenAll(Enumerable.Range(0, applied.Length).GroupBy(partition => _incarnations[partition]).Select(async store =>
+        {
+            var answer = await Runtime.Link.GetPeer(peer).CallAsync(
+                SettledHandler.Name, ProgressHandler.WriteRequest(store.Key, [.. store]), Patience, CancellationToken.None);
+            foreach (var (i, partition) in store.Index())
+                applied[partition] = BinaryPrimitives.ReadInt64LittleEndian(answer.Span[(sizeof(long) * i)..]);
+        }));
+        return applied;
     }
 }
 

@@ -13,19 +13,22 @@ internal sealed class PartitionMap
 
     private PartitionMap(SiloAddress?[] owners) => _owners = owners;
 
-    public static PartitionMap Empty { get; } = new(new SiloAddress?[ReplicatedKeys.Partitions]);
+    public static PartitionMap Empty { get; } = new(new SiloAddress?[ReplicatedKeys.MostPartitions]);
 
     /// <summary>Assigns the partitions.</summary>
     /// <param name="active">The silos.</param>
     /// <param name="hubPartitions">Partitions of the hub that is shipped to.</param>
     /// <param name="shareOf">The fraction of its eventual share that a silo has now; the rest stays with the others.</param>
-    public static PartitionMap Of(IReadOnlyCollection<SiloAddress> active, int hubPartitions, Func<SiloAddress, double> shareOf)
+    /// <param name="partitions">How many there are.</param>
+    public static PartitionMap Of(
+        IReadOnlyCollection<SiloAddress> active, int hubPartitions, Func<SiloAddress, double> shareOf,
+        int partitions = ReplicatedKeys.Partitions)
     {
         if (active.Count == 0) return Empty;
-        var owners = Deal(active, hubPartitions);
+        var owners = Deal(active, hubPartitions, partitions);
         var settled = active.Where(silo => shareOf(silo) >= 1).ToArray();
         if (settled.Length == 0 || settled.Length == active.Count) return new PartitionMap(owners);
-        var others = Deal(settled, hubPartitions);
+        var others = Deal(settled, hubPartitions, partitions);
         foreach (var silo in active.Except(settled))
         {
             var own = Enumerable.Range(0, owners.Length).Where(partition => silo.Equals(owners[partition])).ToArray();
@@ -41,11 +44,11 @@ internal sealed class PartitionMap
     /// <summary>Whether each partition has the same silo in both.</summary>
     public bool IsDealtAs(PartitionMap other) => Enumerable.SequenceEqual(_owners, other._owners);
 
-    private static SiloAddress[] Deal(IReadOnlyCollection<SiloAddress> active, int hubPartitions)
+    private static SiloAddress[] Deal(IReadOnlyCollection<SiloAddress> active, int hubPartitions, int partitions)
     {
         // With many silos, a hub partition is shared; otherwise some would get nothing.
-        var hands = Math.Min(hubPartitions, ReplicatedKeys.Partitions);
-        while (hands < 2 * active.Count && 2 * hands <= ReplicatedKeys.Partitions) hands *= 2;
+        var hands = Math.Min(hubPartitions, partitions);
+        while (hands < 2 * active.Count && 2 * hands <= partitions) hands *= 2;
         var (least, more) = Math.DivRem(hands, active.Count);
         var dealt = active.ToDictionary(silo => silo, _ => 0);
         var owners = new SiloAddress[hands];
@@ -57,7 +60,7 @@ internal sealed class PartitionMap
             owners[hand] = owner;
         }
 
-        return [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => owners[partition % hands])];
+        return [.. Enumerable.Range(0, partitions).Select(partition => owners[partition % hands])];
     }
 
     private static ulong Weight(SiloAddress silo, int partition)

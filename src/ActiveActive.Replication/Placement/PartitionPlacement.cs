@@ -22,7 +22,7 @@ internal sealed class PartitionPlacementDirector(ReplicationRuntime runtime) : I
         var compatible = context.GetCompatibleSilos(target);
         var grain = target.GrainIdentity;
         var owner = runtime.Map.OwnerOf(grain.Type == ReplicationApplierGrain.Type
-            ? ReplicationApplierGrain.PartitionOf(grain) : ReplicatedKeys.PartitionOf(grain.ToString()));
+            ? ReplicationApplierGrain.PartitionOf(grain) : runtime.Keys.PartitionFor(grain.ToString()));
         if (owner is not null && Array.IndexOf(compatible, owner) >= 0) return Task.FromResult(owner);
         if (compatible.Length == 0) throw new SiteUnavailableException("no silo of this cluster can host the grain.");
         return Task.FromResult(compatible[(int)((uint)target.GrainIdentity.GetUniformHashCode() % (uint)compatible.Length)]);

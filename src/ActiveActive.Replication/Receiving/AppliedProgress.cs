@@ -13,6 +13,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 {
     private readonly Dictionary<int, PartitionInbox> _inboxes = [];
     private readonly Dictionary<int, InboxCheckpoint> _applied = [];
+    private readonly Dictionary<int, string> _incarnations = [];
 
     /// <summary>
     /// By partition and incarnation, the last missing number for which state was requested, until the checkpoint has passed it. A waiting
@@ -22,7 +23,6 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 
     private Dictionary<int, HashSet<string>> _unrecorded = [];
     private (HubPartition Partition, long Offset)? _reached;
-    private string _incarnation = "";
 
     /// <summary>Whether there is progress to store.</summary>
     public bool IsBehind => _reached is not null;
@@ -48,15 +48,15 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 
     private async ValueTask<PartitionInbox> InboxAsync(int partition)
     {
-        var incarnation = runtime.Store.Incarnation.Value;
-        if (incarnation != _incarnation)
+        var incarnation = runtime.Store.IncarnationOf(partition);
+        if (incarnation != _incarnations.GetValueOrDefault(partition))
         {
             // The store may have lost applied events: the partition's whole state is requested, and its events count as unseen.
-            _inboxes.Clear();
-            _applied.Clear();
-            _unrecorded.Clear();
-            _asked.Clear();
-            _incarnation = incarnation;
+            _inboxes.Remove(partition);
+            _applied.Remove(partition);
+            _unrecorded.Remove(partition);
+            foreach (var gap in _asked.Keys.Where(gap => gap.Partition == partition)) _asked.Remove(gap);
+            _incarnations[partition] = incarnation;
         }
 
         if (_inboxes.TryGetValue(partition, out var inbox)) return inbox;
@@ -91,14 +91,14 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
     public async Task RecordAsync()
     {
         if (_reached is not { } reached) return;
-        var (sending, incarnation) = (_unrecorded, _incarnation);
+        var sending = _unrecorded;
         _unrecorded = [];
         try
         {
             // Refused if this store has a new incarnation; the partitions' full state is requested then.
             await Task.WhenAll(
                 sending.Where(s => _applied.ContainsKey(s.Key)).Select(
-                    s => runtime.Store.Inbox.AdvanceAsync(s.Key, origin, _applied[s.Key], incarnation, s.Value)));
+                    s => runtime.Store.Inbox.AdvanceAsync(s.Key, origin, _applied[s.Key], _incarnations[s.Key], s.Value)));
         }
         catch
         {
@@ -147,7 +147,7 @@ internal sealed class HubFailurePolicy(ReplicationRuntime runtime, SiteId origin
     {
         runtime.Metrics.Gap(origin);
         runtime.Lags.Gap(origin);
-        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, runtime.HubPartitions(origin)))
+        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, runtime.HubPartitions(origin), runtime.Keys.Count))
             await runtime.Store.Inbox.AskForStateAsync(partition, origin, cancellationToken);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
         // Its class is in other silos only.
         if (runtime.StandIns.KindOf(id.Type, state) is not { } kind) return await AskGrainAsync();
         // New activations then land here and wait for the stand-in, so one check for others is enough.
-        var comesHere = kind.IsPlaced && runtime.IsPlacedHere(ReplicatedKeys.PartitionOf(grain));
+        var comesHere = kind.IsPlaced && runtime.IsPlacedHere(runtime.Keys.PartitionFor(grain));
         if (!runtime.Silent.Has(grain) && !(comesHere && runtime.StandIns.Has(grain, state)) && await IsActiveAsync(state))
         {
             var asked = AskGrainAsync();

@@ -18,7 +18,7 @@ internal static class PartitionRequest
     public static int Read(ReadOnlyMemory<byte> request)
     {
         var partition = request.Length == 4 ? BinaryPrimitives.ReadInt32LittleEndian(request.Span) : -1;
-        return (uint)partition < ReplicatedKeys.Partitions
+        return (uint)partition < ReplicatedKeys.MostPartitions
             ? partition : throw new InvalidRequestException("partition", $"{partition} is no partition.");
     }
 }

@@ -33,7 +33,7 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
             throw new InvalidRequestException("request", "invalid progress request.");
         var incarnation = Encoding.UTF8.GetString(bytes.Span.Slice(1, bytes.Span[0]));
         var partitions = bytes[(1 + bytes.Span[0])..].ToArray();
-        if (Array.Exists(partitions, p => p >= ReplicatedKeys.Partitions))
+        if (Array.Exists(partitions, p => p >= runtime.Keys.Count))
             throw new InvalidRequestException("partition", "there is no such partition.");
         var from = request.From;
         var inboxes = await Task.WhenAll(partitions.Select(p => runtime.Store.Inbox.ReadAsync(p, from, cancellationToken)));

@@ -40,9 +40,8 @@ internal sealed partial class ReplicationApplierGrain(
     /// <summary>
     /// Ids parked since the last successful delivery, by origin: an event dropped meanwhile must not be parked again on redelivery.
     /// </summary>
-    private readonly Dictionary<SiteId, HashSet<string>> _parked = [];
+    private readonly Dictionary<SiteId, HashSet<(string Id, string Incarnation)>> _parked = [];
 
-    private string _parkedUnder = "";
     private Task _recording = Task.CompletedTask;
     private int _hubPartition;
     private long? _keyMissingSince;
@@ -80,13 +79,6 @@ internal sealed partial class ReplicationApplierGrain(
     /// <summary>Applies a delivery. If an event cannot be parked, applies the messages before it, so that only the rest waits.</summary>
     private async Task DeliverAsync(SiteId origin, IList<SequentialItem<byte[]>> items)
     {
-        if (_parkedUnder != runtime.Store.Incarnation.Value)
-        {
-            // What it had parked may be lost.
-            _parked.Clear();
-            _parkedUnder = runtime.Store.Incarnation.Value;
-        }
-
         try
         {
             await ApplyAsync(origin, items);
@@ -213,12 +205,14 @@ internal sealed partial class ReplicationApplierGrain(
 
     private async Task ParkAsync(SiteId origin, int partition, ParkedEvent parked)
     {
-        if (!_parked.TryGetValue(origin, out var known)) _parked[origin] = known = new HashSet<string>(StringComparer.Ordinal);
+        if (!_parked.TryGetValue(origin, out var known)) _parked[origin] = known = [];
         var id = ParkedEvent.IdOf(parked.Event);
-        if (known.Contains(id)) return;
+        // What was parked under another may be lost.
+        var incarnation = runtime.Store.IncarnationOf(partition);
+        if (known.Contains((id, incarnation))) return;
         if (!await runtime.Store.Parking.ParkAsync(partition, id, parked.Encode()))
             throw new PartitionFullException(partition, parked.Offset);
-        known.Add(id);
+        known.Add((id, incarnation));
         runtime.Metrics.Parked(origin, parked.Reason);
         LogParked(logger, origin, partition, parked.Offset, parked.Grain, parked.State, parked.Reason);
     }

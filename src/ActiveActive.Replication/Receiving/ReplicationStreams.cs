@@ -50,15 +50,15 @@ internal sealed class FoldedPartitioner : IEventHubPartitioner
     public static FoldedPartitioner Instance { get; } = new();
 
     /// <summary>The partitions whose events are in a partition of a hub.</summary>
-    public static IEnumerable<int> CarriedBy(int hubPartition, int hubPartitions)
+    public static IEnumerable<int> CarriedBy(int hubPartition, int hubPartitions, int partitions)
     {
-        for (var partition = hubPartition; partition < ReplicatedKeys.Partitions; partition += hubPartitions) yield return partition;
+        for (var partition = hubPartition; partition < partitions; partition += hubPartitions) yield return partition;
     }
 
     public int PartitionOf(StreamId stream, int partitionCount) =>
         Utf8Parser.TryParse(stream.Key.Span, out int partition, out var read) && read == stream.Key.Length
-        && (uint)partition < ReplicatedKeys.Partitions
+        && (uint)partition < ReplicatedKeys.MostPartitions
             ? partition % partitionCount
             : throw new InvalidRequestException(
-                "stream", $"{stream}: the key must be a partition's number, 0 to {ReplicatedKeys.Partitions - 1}.");
+                "stream", $"{stream}: the key must be a partition's number, 0 to {ReplicatedKeys.MostPartitions - 1}.");
 }

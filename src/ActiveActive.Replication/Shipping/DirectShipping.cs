@@ -57,7 +57,7 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
     /// <returns>Why a site does not have it; null if all do.</returns>
     private async Task<string?> PushAsync(int partition, string grain, PendingShipment pending, SiteId[] sites, CancellationToken stopping)
     {
-        var incarnation = runtime.Store.Incarnation.Value;
+        var incarnation = runtime.Store.IncarnationOf(partition);
         var record = await runtime.Store.ReadAsync(grain, stopping);
         if (!GrainHash.IsSound(grain, record))
         {
@@ -65,7 +65,7 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
             throw new InvalidOperationException("the stored state is damaged.");
         }
 
-        if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != runtime.Store.Incarnation.Value)
+        if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != runtime.Store.IncarnationOf(partition))
             throw new InvalidOperationException("the grain or its store has begun a new life meanwhile.");
         var request = PushHandler.WriteRequest(partition, incarnation, [(grain, record)]);
         foreach (var site in sites)

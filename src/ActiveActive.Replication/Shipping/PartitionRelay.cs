@@ -122,7 +122,8 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         lock (_gate)
         {
             // Numbers are per incarnation: sending under a lost one costs the receiver a state transfer.
-            if (_outbox.Depth > 0 && _incarnation.Length > 0 && _incarnation != runtime.Store.Incarnation.Value) _outbox.OnNewIncarnation();
+            if (_outbox.Depth > 0 && _incarnation.Length > 0 && _incarnation != runtime.Store.IncarnationOf(partition))
+                _outbox.OnNewIncarnation();
             return _outbox.Next();
         }
     }

@@ -64,9 +64,11 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     {
         // One query for all partitions nearly always shows that there is nothing to do.
         var counts = await runtime.Store.Counts.ReadAsync(partition, cancellationToken);
-        _expiry.Run(cancellationToken);
+        var isAtRest = runtime.Store.Stores.RouteOf(partition).Phase == MovePhase.None;
+        if (isAtRest) _expiry.Run(cancellationToken);
         if (counts.Dirty > 0)
             foreach (var (grain, _) in await runtime.Store.Outbox.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
+        if (!isAtRest) return;
         await _release.SweepAsync(counts, cancellationToken);
         if (counts.HasUntoldLives || IsAnyTombstoneDue(counts)) await _collector.SweepAsync(cancellationToken);
     }

@@ -38,7 +38,7 @@ internal sealed partial class RelayAgent : IDisposable
         (_runtime, _services, _logger) = (runtime, services, logger);
         _direct = new DirectShipping(runtime, logger);
         var lanes = _lanes = new ShippingLane[runtime.HubPartitions(runtime.Site)];
-        _relays = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => new PartitionRelay(partition, runtime, logger)
+        _relays = [.. Enumerable.Range(0, runtime.Keys.Count).Select(partition => new PartitionRelay(partition, runtime, logger)
         {
             Marked = () => lanes[partition % lanes.Length].Wake(), Shipped = _shipped.Wake, Direct = _direct,
         })];
@@ -46,7 +46,8 @@ internal sealed partial class RelayAgent : IDisposable
         {
             var hubPartition = lane;
             lanes[lane] = new ShippingLane(
-                lane, [.. FoldedPartitioner.CarriedBy(lane, lanes.Length).Select(p => _relays[p])], runtime, () => StreamOf(hubPartition),
+                lane, [.. FoldedPartitioner.CarriedBy(lane, lanes.Length, _relays.Length).Select(p => _relays[p])], runtime,
+                () => StreamOf(hubPartition),
                 logger);
         }
     }

@@ -57,7 +57,7 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
         var asked = site == runtime.Site ? runtime.Peers : runtime.Peers.Where(peer => peer == site);
         await Task.WhenAll(
             asked.SelectMany(
-                peer => Enumerable.Range(0, ReplicatedKeys.Partitions).Select(
+                peer => Enumerable.Range(0, runtime.Keys.Count).Select(
                     partition => runtime.Store.Inbox.AskForStateAsync(partition, peer))));
         return kept;
     }

@@ -22,7 +22,8 @@ internal sealed class ConflictStore(ConnectedStore store)
         var newest = Math.Min(after?.At ?? long.MaxValue, until?.ToUnixTimeMilliseconds() ?? long.MaxValue);
         for (var skip = 0; ; skip += most)
         {
-            var read = await store.Data.Notes.ListConflictsAsync(partition, since?.ToUnixTimeMilliseconds() ?? 0, newest, skip, most)
+            var read = await store.CallAsync(partition, shard => shard.Data.Notes.ListConflictsAsync(
+                partition, since?.ToUnixTimeMilliseconds() ?? 0, newest, skip, most), PartitionNeed.AllGrains)
                 .ConfigureAwait(false);
             var marks = read.Where(mark => after is not { } place || mark.CompareTo(place) > 0).ToArray();
             // The timestamp at which the last page ended may have more marks than one read returns.
@@ -33,22 +34,24 @@ internal sealed class ConflictStore(ConnectedStore store)
     /// <summary>One record of a grain; null when there is none.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<ConflictRecord?> ReadAsync(string grain, int slot) =>
-        await store.Data.Notes.ReadConflictsAsync(grain, slot, 1).ConfigureAwait(false) is [var one] ? ConflictRecord.Decode(one) : null;
+        await store.CallAsync(grain, shard => shard.Data.Notes.ReadConflictsAsync(
+            grain, slot, 1)).ConfigureAwait(false) is [var one] ? ConflictRecord.Decode(one) : null;
 
     /// <summary>The record of a grain with an id; null when there is none.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<ConflictRecord?> FindAsync(string grain, string id) =>
-        (await store.Data.Notes.ReadConflictsAsync(grain, 0, ConflictRules.MostPerGrain).ConfigureAwait(false))
+        (await store.CallAsync(
+            grain, shard => shard.Data.Notes.ReadConflictsAsync(grain, 0, ConflictRules.MostPerGrain)).ConfigureAwait(false))
         .Select(content => ConflictRecord.Decode(content)).FirstOrDefault(record => record?.Id == id);
 
     /// <summary>Notes a replay; the last <see cref="MostReplays"/> are kept.</summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteReplayAsync(string conflict, DateTimeOffset at) =>
-        store.Data.Notes.NoteReplayAsync(conflict, at.ToUnixTimeMilliseconds(), MostReplays);
+        store.SiteNotes.NoteReplayAsync(conflict, at.ToUnixTimeMilliseconds(), MostReplays);
 
     /// <summary>When each was replayed last.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<IReadOnlyDictionary<string, DateTimeOffset>> ReadReplaysAsync() =>
-        (await store.Data.Notes.ReadReplaysAsync(MostReplays).ConfigureAwait(false))
+        (await store.SiteNotes.ReadReplaysAsync(MostReplays).ConfigureAwait(false))
         .ToDictionary(note => note.Conflict, note => DateTimeOffset.FromUnixTimeMilliseconds(note.At));
 }

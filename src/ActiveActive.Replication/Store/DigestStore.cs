@@ -25,12 +25,12 @@ internal sealed class DigestStore(ConnectedStore store)
     private const int Leisure = 5;
 
     /// <summary>Identifies the server process; changes with every restart.</summary>
-    public string Run => store.Data.Session.Admitted.Run;
+    public string Run => store[0].Data.Session.Admitted.Run;
 
     /// <summary>The digests of a partition's buckets; null when they were not counted since the server started.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<long[]?> ReadDigestsAsync(int partition, CancellationToken cancellationToken = default) =>
-        store.Data.Digests.ReadAsync(partition, cancellationToken);
+        store.CallAsync(partition, shard => shard.Data.Digests.ReadAsync(partition, cancellationToken), PartitionNeed.AllGrains);
 
     /// <summary>
     /// Recounts the digests of a partition while it is being written, with pauses that leave the store to others.
@@ -46,12 +46,13 @@ internal sealed class DigestStore(ConnectedStore store)
     public async Task CountDigestsAsync(int partition, Func<int, Task> pay, CancellationToken cancellationToken)
     {
         // Counts from before a restart prove nothing after it: the last step then records a server that is gone.
-        var run = Run;
+        var run = store.ShardOf(partition).Data.Session.Admitted.Run;
         for (var bucket = 0; bucket < ReplicatedKeys.Buckets;)
         {
             var started = store.Time.GetTimestamp();
             (bucket, var grains) =
-                await store.Data.Digests.CountAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken)
+                await store.CallAsync(
+                    partition, shard => shard.Data.Digests.CountAsync(partition, bucket, ReplicatedKeys.Buckets, run, cancellationToken))
                     .ConfigureAwait(false);
             var pause = bucket < ReplicatedKeys.Buckets ? store.Time.GetElapsedTime(started) * (Leisure - 1) : TimeSpan.Zero;
             await Task.WhenAll(pay(grains), Task.Delay(pause, store.Time, cancellationToken)).ConfigureAwait(false);
@@ -62,7 +63,8 @@ internal sealed class DigestStore(ConnectedStore store)
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     /// <returns>The number of its grains.</returns>
     public async Task<int> CountDigestAsync(int partition, int bucket, CancellationToken cancellationToken = default) =>
-        (await store.Data.Digests.CountAsync(partition, bucket, bucket + 1, "", cancellationToken).ConfigureAwait(false)).Grains;
+        (await store.CallAsync(partition, shard => shard.Data.Digests.CountAsync(
+            partition, bucket, bucket + 1, "", cancellationToken)).ConfigureAwait(false)).Grains;
 
     /// <summary>All grains of a bucket that have a digest.</summary>
     /// <param name="partition">The partition.</param>
@@ -92,7 +94,7 @@ internal sealed class DigestStore(ConnectedStore store)
         while (true)
         {
             var wanted = Math.Min(CountedAtOnce, most.Grains - read.Grains);
-            var keys = await store.Data.Grains.ListAsync(partition, after, before, wanted, cancellationToken).ConfigureAwait(false);
+            var keys = await store.ListAsync(partition, after, before, wanted, cancellationToken).ConfigureAwait(false);
             foreach (var portion in readsStates ? await PortionAsync(keys, cancellationToken).ConfigureAwait(false) : keys.Chunk(wanted))
             {
                 var found = await Task.WhenAll(portion.Select(async key => readsStates
@@ -130,7 +132,7 @@ internal sealed class DigestStore(ConnectedStore store)
     {
         try
         {
-            return (await store.Data.Grains.ReadAsync(grain, GrainPart.Version, cancellationToken).ConfigureAwait(false)).Digest;
+            return (await store.ReadAsync(grain, GrainPart.Version, cancellationToken).ConfigureAwait(false)).Digest;
         }
         catch (StoreException error) when (error.InnerException is FormatException)
         {
@@ -145,7 +147,7 @@ internal sealed class DigestStore(ConnectedStore store)
     {
         try
         {
-            var record = await store.Data.Grains.ReadAsync(grain, GrainPart.State, cancellationToken).ConfigureAwait(false);
+            var record = await store.ReadAsync(grain, GrainPart.State, cancellationToken).ConfigureAwait(false);
             return (record, GrainHash.IsSound(grain, record));
         }
         catch (StoreException error) when (error.InnerException is FormatException)
@@ -161,13 +163,16 @@ internal sealed class DigestStore(ConnectedStore store)
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task RenewAsync(int partition, string grain, CancellationToken cancellationToken = default)
     {
-        await store.Data.Grains.RenewAsync(partition, store.Incarnation.Value, grain, cancellationToken).ConfigureAwait(false);
+        await store.RunAsync(partition, shard => shard.Data.Grains.RenewAsync(
+            partition, shard.Incarnation.Value, grain, cancellationToken)).ConfigureAwait(false);
         // The grain's digest may have changed.
         await CountDigestAsync(partition, ReplicatedKeys.BucketOf(grain), cancellationToken).ConfigureAwait(false);
     }
 
     private Task<long[]> MeasureAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken) =>
-        grains.Count <= 1 ? Task.FromResult(new long[grains.Count]) : store.Data.Digests.MeasureAsync(grains, cancellationToken);
+        grains.Count <= 1 ? Task.FromResult(new long[grains.Count]) : store.CallAsync(
+            store.Keys.PartitionOfKey(grains[0]), shard => shard.Data.Digests.MeasureAsync(
+            grains, cancellationToken), PartitionNeed.AllGrains);
 
     private async Task<(long Digest, int Bytes)> CheckDigestAsync(string grain, CancellationToken cancellationToken)
     {

@@ -12,25 +12,28 @@ internal sealed class InboxStore
     private const char ChainSeparator = ' ';
 
     private readonly ConnectedStore _store;
-    private readonly StoreLane<AdvanceRequest, bool>[] _advances;
-    private readonly StoreLane<ReadRequest<InboxId>, InboxRecord>[] _inboxes;
+    private readonly ShardLanes<AdvanceRequest, bool> _advances;
+    private readonly ShardLanes<ReadRequest<InboxId>, InboxRecord> _inboxes;
 
     public InboxStore(ConnectedStore store)
     {
         _store = store;
-        _advances = store.Lanes<AdvanceRequest, bool>(AdvanceBatchAsync, store.Options.BatchSize);
-        _inboxes = store.Lanes<ReadRequest<InboxId>, InboxRecord>(
-            batch => store.Data.Shipping.ReadInboxesAsync([.. batch.Select(request => request.Key)]), ConnectedStore.ReadAtOnce);
+        _advances = new(store, AdvanceBatchAsync, store.Options.BatchSize);
+        _inboxes = new(
+            store, (shard, batch) => shard.Data.Shipping.ReadInboxesAsync([.. batch.Select(read => read.Key)]), ConnectedStore.ReadAtOnce);
     }
 
     /// <summary>What is applied here of a partition of another site.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<StoredInbox> ReadAsync(int partition, SiteId origin, CancellationToken cancellationToken = default)
     {
-        var incarnation = _store.Incarnation.Value;
+        var incarnation = _store.ShardOf(partition).Incarnation.Value;
         var found = await ReadAsync(new InboxId(partition, origin), cancellationToken).ConfigureAwait(false);
         var checkpoint = found.Incarnation == incarnation ? new InboxCheckpoint(found.Hub, found.Offset, ReadChains(found.Chains)) : null;
-        return new StoredInbox(checkpoint, found.Asked, found.Answered, found.WholeUnder == incarnation, found.Owed, found.Told)
+        // That a store was whole in an earlier stay of the partition says nothing of what has arrived now.
+        var isWhole = found.WholeUnder == incarnation
+            && (found.Asked <= found.Answered || _store.RouteOf(partition).Phase is MovePhase.None or MovePhase.Leaving);
+        return new StoredInbox(checkpoint, found.Asked, found.Answered, isWhole, found.Owed, found.Told)
         {
             Received = ReadChains(found.Received).FirstOrDefault(),
         };
@@ -53,7 +56,7 @@ internal sealed class InboxStore
         ArgumentNullException.ThrowIfNull(shippedUnder);
         var request = new AdvanceRequest(
             new(partition, origin), incarnation, checkpoint.Hub, checkpoint.Offset, WriteChains(checkpoint.Chains), shippedUnder);
-        return await _advances[partition % _advances.Length].RunAsync(request).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await _advances.RunAsync(request).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -64,7 +67,7 @@ internal sealed class InboxStore
     public async Task<long?> ReadHubCheckpointAsync(
         int hubPartition, SiteId origin, string hub, CancellationToken cancellationToken = default)
     {
-        var incarnation = _store.Incarnation.Value;
+        var incarnation = _store.ShardOf(hubPartition).Incarnation.Value;
         var found = await ReadAsync(new InboxId(hubPartition, origin, IsOfHub: true), cancellationToken).ConfigureAwait(false);
         return found.Incarnation == incarnation && found.Hub == hub ? found.Offset : null;
     }
@@ -73,8 +76,8 @@ internal sealed class InboxStore
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task AdvanceHubCheckpointAsync(
         int hubPartition, SiteId origin, string hub, long offset, CancellationToken cancellationToken = default) =>
-        _advances[hubPartition % _advances.Length].RunAsync(new AdvanceRequest(
-            new(hubPartition, origin, IsOfHub: true), _store.Incarnation.Value, hub, offset, "", []))
+        _advances.RunAsync(new AdvanceRequest(
+            new(hubPartition, origin, IsOfHub: true), _store.ShardOf(hubPartition).Incarnation.Value, hub, offset, "", []))
             .WaitAsync(cancellationToken);
 
     /// <summary>Records durably that another site has to be asked for a partition's state.</summary>
@@ -94,9 +97,9 @@ internal sealed class InboxStore
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public async Task<bool> ReceivedStateAsync(
         int partition, SiteId origin, long asking, string incarnation, ShipChain? shipped, CancellationToken cancellationToken) =>
-        await _store.Data.Shipping.NoteAsync(
+        await _store.CallAsync(partition, shard => shard.Data.Shipping.NoteAsync(
             new(partition, origin), incarnation, InboxNote.Done, asking, shipped is { } chain ? WriteChains([chain]) : "",
-            cancellationToken).ConfigureAwait(false) is not null;
+            cancellationToken)).ConfigureAwait(false) is not null;
 
     /// <summary>
     /// Records the incarnation of another site's store that asks for a partition's state. Call it before the state is read: an event
@@ -120,14 +123,15 @@ internal sealed class InboxStore
     public Task NoteToldAsync(int partition, SiteId peer, long debt, CancellationToken cancellationToken = default) =>
         NoteAsync(new(partition, peer), InboxNote.Told, debt, "", cancellationToken);
 
-    private async Task<IReadOnlyList<bool>> AdvanceBatchAsync(IReadOnlyList<AdvanceRequest> batch) =>
-        [.. Enumerable.Repeat(await _store.Data.Shipping.AdvanceAsync(batch).ConfigureAwait(false), batch.Count)];
+    private static async Task<IReadOnlyList<bool>> AdvanceBatchAsync(StoreShard shard, IReadOnlyList<AdvanceRequest> batch) =>
+        [.. Enumerable.Repeat(await shard.Data.Shipping.AdvanceAsync(batch).ConfigureAwait(false), batch.Count)];
 
     private Task<InboxRecord> ReadAsync(InboxId inbox, CancellationToken cancellationToken) =>
-        _inboxes[inbox.Partition % _inboxes.Length].RunAsync(new(inbox.Partition, inbox)).WaitAsync(cancellationToken);
+        _inboxes.RunAsync(new(inbox.Partition, inbox)).WaitAsync(cancellationToken);
 
     private Task<long?> NoteAsync(InboxId inbox, InboxNote note, long number, string text, CancellationToken cancellationToken) =>
-        _store.Data.Shipping.NoteAsync(inbox, _store.Incarnation.Value, note, number, text, cancellationToken);
+        _store.CallAsync(inbox.Partition, shard => shard.Data.Shipping.NoteAsync(
+            inbox, shard.Incarnation.Value, note, number, text, cancellationToken));
 
     private static string WriteChains(IReadOnlyList<ShipChain> chains) =>
         string.Join(ChainSeparator, chains.Select(c => string.Create(CultureInfo.InvariantCulture, $"{c.Incarnation}:{c.Number}")));

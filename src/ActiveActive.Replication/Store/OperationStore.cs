@@ -11,19 +11,34 @@ internal sealed class OperationStore(ConnectedStore store)
 
     /// <summary>Those of a grain's operations that the archive has, expired or not.</summary>
     public Task<OperationSlot[]> FindAsync(int partition, string grain, IReadOnlyList<UInt128> operations) =>
-        store.Data.Operations.FindAsync(partition, ArchivePage.DigestOf(grain), operations, default);
+        store.CallAsync<OperationSlot[]>(partition, async (shard, route) =>
+        {
+            var digest = ArchivePage.DigestOf(grain);
+            var found = await shard.Data.Operations.FindAsync(partition, digest, operations, default).ConfigureAwait(false);
+            if (route.Phase != MovePhase.Filling) return found;
+            var earlier = await store[route.From].Data.Operations.FindAsync(partition, digest, operations, default).ConfigureAwait(false);
+            return [.. found.Concat(earlier).OrderByDescending(slot => slot.At).DistinctBy(slot => slot.Operation)];
+        }, PartitionNeed.Nothing);
 
     /// <summary>Copies durable operations of a grain to the archive; false if the incarnation has ended.</summary>
     public async Task<bool> ArchiveAsync(int partition, string incarnation, UInt128 grain, long mark, IEnumerable<OperationSlot> operations)
     {
         var answers = await Task.WhenAll(operations.Chunk(ArchivePage.MostOperations)
-            .Select(page => store.Data.Operations.ArchiveAsync(partition, incarnation, grain, mark, page))).ConfigureAwait(false);
+            .Select(page => store.CallAsync(
+                partition, shard => shard.Data.Operations.ArchiveAsync(partition, incarnation, grain, mark, page)))).ConfigureAwait(false);
         return !answers.Contains(false);
     }
 
     /// <summary>Removes from a partition's archive what was applied before a time, in ms of Unix time.</summary>
     public Task ExpireArchiveAsync(int partition, long before, CancellationToken cancellationToken = default) =>
-        store.Data.Operations.ExpireArchiveAsync(partition, before, cancellationToken);
+        Task.WhenAll(store.Shards.Select(async shard =>
+        {
+            var isOwn = shard == store.ShardOf(partition);
+            // A store that the partition has left keeps its archive until that has expired.
+            if (isOwn || (shard.IsConnected && store.RouteOf(partition).Arrival > 0))
+                await shard.Data.Operations.ExpireArchiveAsync(partition, before, cancellationToken)
+                    .ConfigureAwait(isOwn ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
+        }));
 
     /// <summary>Removes what was applied before a time from the rings of the grains in some buckets.</summary>
     /// <param name="partition">The partition.</param>
@@ -36,9 +51,10 @@ internal sealed class OperationStore(ConnectedStore store)
         var (after, end) = (store.Keys.BucketStart(partition, buckets.First), store.Keys.BucketStart(partition, buckets.End));
         while (true)
         {
-            var grains = await store.Data.Grains.ListAsync(partition, after, end, GrainsAtOnce, cancellationToken).ConfigureAwait(false);
+            var grains = await store.ListAsync(partition, after, end, GrainsAtOnce, cancellationToken).ConfigureAwait(false);
             if (grains.Count == 0) return;
-            await store.Data.Operations.ExpireRingsAsync(partition, grains, before, cancellationToken).ConfigureAwait(false);
+            await store.RunAsync(partition, shard => shard.Data.Operations.ExpireRingsAsync(
+                partition, grains, before, cancellationToken), PartitionNeed.OnlyCopy).ConfigureAwait(false);
             if (grains.Count < GrainsAtOnce) return;
             after = grains[^1];
         }

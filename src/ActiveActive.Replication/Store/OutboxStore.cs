@@ -11,12 +11,12 @@ internal sealed class OutboxStore
     private const int MarksAtOnce = 512;
 
     private readonly ConnectedStore _store;
-    private readonly StoreLane<ShippedRequest, IReadOnlyList<bool>?>[] _marks;
+    private readonly ShardLanes<ShippedRequest, IReadOnlyList<bool>?> _marks;
 
     public OutboxStore(ConnectedStore store)
     {
         _store = store;
-        _marks = store.Lanes<ShippedRequest, IReadOnlyList<bool>?>(MarkBatchAsync, MarksAtOnce);
+        _marks = new(store, MarkBatchAsync, MarksAtOnce);
     }
 
     /// <summary>The grains of a partition that may have something to ship, oldest first.</summary>
@@ -24,7 +24,7 @@ internal sealed class OutboxStore
     /// one.</returns>
     public Task<IReadOnlyList<(string Grain, long Since)>> ReadDirtyAsync(
         int partition, int most, CancellationToken cancellationToken = default) =>
-        _store.Data.Shipping.ReadDirtyAsync(partition, most, cancellationToken);
+        _store.CallAsync(partition, shard => shard.Data.Shipping.ReadDirtyAsync(partition, most, cancellationToken));
 
     /// <summary>Records for several grains of a partition up to which dot their writes are in the hub.</summary>
     /// <param name="partition">The partition.</param>
@@ -40,13 +40,13 @@ internal sealed class OutboxStore
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(grains);
-        return _marks[partition % _marks.Length].RunAsync(new ShippedRequest(partition, incarnation, confirmed, grains))
+        return _marks.RunAsync(new ShippedRequest(partition, incarnation, confirmed, grains))
             .WaitAsync(cancellationToken);
     }
 
-    private async Task<IReadOnlyList<IReadOnlyList<bool>?>> MarkBatchAsync(IReadOnlyList<ShippedRequest> batch)
+    private static async Task<IReadOnlyList<IReadOnlyList<bool>?>> MarkBatchAsync(StoreShard shard, IReadOnlyList<ShippedRequest> batch)
     {
-        var areClean = await _store.Data.Shipping.MarkShippedAsync(batch).ConfigureAwait(false);
+        var areClean = await shard.Data.Shipping.MarkShippedAsync(batch).ConfigureAwait(false);
         var results = new IReadOnlyList<bool>?[batch.Count];
         if (areClean is null) return results;
         for (var (i, at) = (0, 0); i < results.Length; at += batch[i++].Marks.Count) results[i] = areClean[at..(at + batch[i].Marks.Count)];

@@ -1,3 +1,4 @@
+using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
@@ -12,15 +13,16 @@ internal sealed class ParkingStore(ConnectedStore store)
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <returns>False when the limit of parked events is reached: the partition has to wait.</returns>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
-    public async Task<bool> ParkAsync(
-        int partition, string id, ReadOnlyMemory<byte> content, CancellationToken cancellationToken = default) =>
-        await store.Data.Notes.ParkAsync(partition, store.Incarnation.Value, id, content, cancellationToken).ConfigureAwait(false)
-        ?? await store.Data.Notes.ParkAsync(partition, store.Incarnation.Value, id, content, cancellationToken).ConfigureAwait(false)
-        ?? false;
+    public Task<bool> ParkAsync(int partition, string id, ReadOnlyMemory<byte> content, CancellationToken cancellationToken = default) =>
+        store.CallAsync(partition, async shard =>
+            await shard.Data.Notes.ParkAsync(partition, shard.Incarnation.Value, id, content, cancellationToken).ConfigureAwait(false)
+            ?? await shard.Data.Notes.ParkAsync(partition, shard.Incarnation.Value, id, content, cancellationToken).ConfigureAwait(false)
+            ?? false, PartitionNeed.Notes);
 
     /// <summary>Forgets a parked event.</summary>
     public Task UnparkAsync(int partition, string id, CancellationToken cancellationToken = default) =>
-        store.Data.Notes.UnparkAsync(partition, store.Incarnation.Value, id, cancellationToken);
+        store.RunAsync(partition, shard => shard.Data.Notes.UnparkAsync(
+            partition, shard.Incarnation.Value, id, cancellationToken), PartitionNeed.Notes);
 
     /// <summary>The parked events of a partition, by id.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -38,13 +40,15 @@ internal sealed class ParkingStore(ConnectedStore store)
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<IReadOnlyList<string>> ListAsync(int partition, CancellationToken cancellationToken = default) =>
-        [.. (await store.Data.Notes.ListParkedAsync(partition, cancellationToken).ConfigureAwait(false)).Order(StringComparer.Ordinal)];
+        [.. (await store.CallAsync(partition, shard => shard.Data.Notes.ListParkedAsync(
+            partition, cancellationToken)).ConfigureAwait(false)).Order(StringComparer.Ordinal)];
 
     /// <summary>One parked event; null when there is none of that id.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<ReadOnlyMemory<byte>?> ReadAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
-        var value = await store.Data.Notes.ReadParkedAsync(partition, id, cancellationToken).ConfigureAwait(false);
+        var value = await store.CallAsync(
+            partition, shard => shard.Data.Notes.ReadParkedAsync(partition, id, cancellationToken)).ConfigureAwait(false);
         // Untyped, null would convert to an array and then to an empty memory.
         return value is null ? default(ReadOnlyMemory<byte>?) : (ReadOnlyMemory<byte>)value;
     }

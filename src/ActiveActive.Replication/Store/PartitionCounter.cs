@@ -8,8 +8,8 @@ namespace ActiveActive.Replication;
 /// nothing.</remarks>
 internal sealed class PartitionCounter(ConnectedStore store)
 {
-    private readonly StoreLane<ReadRequest<int>, PartitionCounts>[] _counts = store.Lanes<ReadRequest<int>, PartitionCounts>(
-        batch => store.Data.Grains.CountAsync([.. batch.Select(request => request.Key)]), ConnectedStore.ReadAtOnce);
+    private readonly ShardLanes<ReadRequest<int>, PartitionCounts> _counts = new(
+        store, (shard, batch) => shard.Data.Grains.CountAsync([.. batch.Select(request => request.Key)]), ConnectedStore.ReadAtOnce);
 
     /// <summary>What each of some partitions holds.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
@@ -20,7 +20,7 @@ internal sealed class PartitionCounter(ConnectedStore store)
     /// <summary>What a partition holds.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<PartitionCounts> ReadAsync(int partition, CancellationToken cancellationToken = default) =>
-        _counts[partition % _counts.Length].RunAsync(new(partition, partition)).WaitAsync(cancellationToken);
+        _counts.RunAsync(new(partition, partition)).WaitAsync(cancellationToken);
 }
 
 /// <summary>What a partition holds.</summary>

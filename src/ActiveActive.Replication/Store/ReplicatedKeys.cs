@@ -10,7 +10,7 @@ namespace ActiveActive.Replication;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicatedKeys(string ServiceId)
 {
-    /// <summary>Number of partitions: fixed for the life of the data, because names, hub partitions and digests depend on it.</summary>
+    /// <summary>The usual number of partitions. It is fixed for the life of the data, because names and digests depend on it.</summary>
     public const int Partitions = 64;
 
     /// <summary>
@@ -18,7 +18,16 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// </summary>
     public const int Buckets = 256;
 
+    /// <summary>Messages between the sites have one byte for a partition.</summary>
+    internal const int MostPartitions = 256;
+
     private const string GrainKind = "}/grain/";
+
+    /// <summary>This installation's number of partitions.</summary>
+    internal int Count { get; init; } = Partitions;
+
+    /// <summary>See <see cref="Register.Layout"/>.</summary>
+    internal RedisKey Layout => $"{ServiceId}/replicated/layout";
 
     /// <summary>The store's identity: run id and incarnation.</summary>
     public RedisKey Identity => $"{ServiceId}/replicated/identity";
@@ -131,13 +140,25 @@ public sealed record ReplicatedKeys(string ServiceId)
         return true;
     }
 
-    /// <summary>The partition of a grain: FNV-1a over its UTF-8 name, the same in every process and release.</summary>
-    public static int PartitionOf(string grain) => PartitionIn(HashOf(grain));
+    /// <summary>A grain's partition out of 64: FNV-1a over its UTF-8 name, the same in every process and release.</summary>
+    public static int PartitionOf(string grain) => (int)(HashOf(grain) % Partitions);
 
-    private static int PartitionIn(ulong hash) => (int)(hash % Partitions);
+    /// <summary>The same in this installation.</summary>
+    internal int PartitionFor(string grain) => PartitionIn(HashOf(grain));
+
+    /// <summary>The partition of a grain's hash; 0 for any other name.</summary>
+    internal int PartitionOfKey(string key) => TrySplit(key, out var grain, out _) ? PartitionFor(grain) : 0;
+
+    internal static bool IsCount(int partitions) => partitions is Partitions or 128 or MostPartitions;
+
+    /// <summary>A name that sites agree on only if they have the same number of partitions.</summary>
+    internal static string Qualify(string name, int partitions) =>
+        partitions == Partitions ? name : string.Create(CultureInfo.InvariantCulture, $"{name} (Replication:Partitions={partitions})");
+
+    private int PartitionIn(ulong hash) => (int)(hash % (ulong)Count);
 
     /// <summary>Further bits of the same hash.</summary>
-    private static int BucketIn(ulong hash) => (int)(hash / Partitions % Buckets);
+    private int BucketIn(ulong hash) => (int)(hash / (ulong)Count % Buckets);
 
     private static ulong HashOf(string grain)
     {
@@ -153,5 +174,5 @@ public sealed record ReplicatedKeys(string ServiceId)
         return hash ^ (hash >> 32);
     }
 
-    private string Tag(int partition) => $"{{{ServiceId}:r{partition:00}}}";
+    private string Tag(int partition) => Count == Partitions ? $"{{{ServiceId}:r{partition:00}}}" : $"{{{ServiceId}:r{partition:000}}}";
 }

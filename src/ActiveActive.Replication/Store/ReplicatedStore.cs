@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics.Metrics;
 using System.Text.Json;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Store;
@@ -19,20 +18,13 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <summary>Versions that one script reads.</summary>
     private const int LooksAtOnce = 256;
 
-    private static readonly Meter Meter = new("ActiveActive.Replication");
-    private static readonly Histogram<int> BatchSizes = Meter.CreateHistogram<int>(
-        "activeactive.replication.commit.batch", "{write}", "Writes in one commit.");
-
     private readonly ConnectedStore _store;
-    private readonly StoreLane<WriteRequest, GrainCommit>[] _writers;
-    private readonly StoreLane<ReadRequest<string>, GrainRecord?>[] _looks;
+    private readonly ShardLanes<ReadRequest<string>, GrainRecord?> _looks;
 
     private ReplicatedStore(ConnectedStore store)
     {
         _store = store;
-        _writers = store.Lanes<WriteRequest, GrainCommit>(CommitAsync, store.Options.BatchSize, Data.CommitsAtOnce, BatchSizes);
-        _looks = store.Lanes<ReadRequest<string>, GrainRecord?>(
-            batch => Data.Grains.ReadVersionsAsync([.. batch.Select(request => request.Key)]), LooksAtOnce);
+        _looks = new(store, (shard, batch) => shard.Data.Grains.ReadVersionsAsync([.. batch.Select(read => read.Key)]), LooksAtOnce);
         (Outbox, Inbox, Parking, Digests) = (new(store), new(store), new(store), new(store));
         (Tombstones, Conflicts, Counts, Operations) = (new(store), new(store), new(store), new(store));
     }
@@ -40,25 +32,25 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <summary>The key names.</summary>
     public ReplicatedKeys Keys => _store.Keys;
 
-    /// <summary>The store's incarnation as of the last admission. A grain life from another one must not be continued.</summary>
-    public StoreIncarnation Incarnation => _store.Incarnation;
+    /// <summary>Store 0's incarnation as of its last admission. A grain life from another one must not be continued.</summary>
+    public StoreIncarnation Incarnation => _store[0].Incarnation;
 
-    /// <summary>What acknowledged writes survive on the server admitted last.</summary>
-    public StoreDurability Durability => Data.Session.Admitted.Durability;
+    /// <summary>What acknowledged writes survive on the weakest of the site's stores.</summary>
+    public StoreDurability Durability => Admitted.MinBy(server => server.Durability)!.Durability;
 
     /// <summary>The same as reports name it: also whether it is only declared, or unknown.</summary>
-    internal string DurabilityName => Data.Session.Admitted.DurabilityName;
-
-    /// <summary>Whether the server shows, or the operator declares, that no restart or failover loses writes unannounced.</summary>
-    internal bool ClaimsToLoseNothing => Data.Session.Admitted is { Durability: StoreDurability.PowerLoss, MayBePromoted: false };
+    internal string DurabilityName => Admitted.MinBy(server => server.Durability)!.DurabilityName;
 
     /// <summary>Why the server's present settings would not be admitted; null if they would.</summary>
-    internal string? SettingsRefusal => Data.Session.Admitted.Refusal;
+    internal string? SettingsRefusal => Admitted.Select(server => server.Refusal).FirstOrDefault(refusal => refusal is not null);
 
-    /// <summary>What commits and reservations wait for; it never fails.</summary>
-    internal Lazy<Task> Vouched { get; set; } = new(Task.CompletedTask);
+    /// <summary>Store 0.</summary>
+    internal IReplicatedData Data => _store[0].Data;
 
-    internal IReplicatedData Data => _store.Data;
+    internal ConnectedStore Stores => _store;
+
+    /// <summary>Whether some partitions have left a store whose last events may not have reached the other sites.</summary>
+    internal bool IsMoving => _store.Options.Layout?.Current.Move?.Phase is MovePhase.Filling or MovePhase.Clearing or MovePhase.Comparing;
 
     internal OutboxStore Outbox { get; }
 
@@ -76,6 +68,9 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
 
     internal OperationStore Operations { get; }
 
+    private IEnumerable<AdmittedServer> Admitted =>
+        _store.Shards.Where(shard => shard.IsConnected).Select(shard => shard.Data.Session.Admitted);
+
     /// <summary>Connects and settles the store's incarnation.</summary>
     /// <param name="options">Where and how.</param>
     /// <param name="mint">Generates a new incarnation's name, e.g. randomly: 1 to 64 printable ASCII characters without '/', never
@@ -88,69 +83,83 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         ReplicatedStoreOptions options, Func<string> mint, TimeProvider time, ILogger logger, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return ConnectAsync(options, new Incarnations(mint, "", logger), time, logger, cancellationToken);
+        return ConnectAsync(options, () => new Incarnations(mint, "", logger), time, logger, cancellationToken);
     }
 
     /// <summary>Connects to an empty store to restore a backup. Silos are refused until the restore ends.</summary>
     internal static Task<ReplicatedStore> ConnectAsync(
         ReplicatedStoreOptions options, string restored, Func<string> mint, TimeProvider time, ILogger logger,
         CancellationToken cancellationToken) =>
-        ConnectAsync(options, new Incarnations(mint, restored), time, logger, cancellationToken);
+        ConnectAsync(options, () => new Incarnations(mint, restored), time, logger, cancellationToken);
 
     private static async Task<ReplicatedStore> ConnectAsync(
-        ReplicatedStoreOptions options, Incarnations incarnations, TimeProvider time, ILogger logger, CancellationToken cancellationToken)
+        ReplicatedStoreOptions options, Func<Incarnations> incarnations, TimeProvider time, ILogger logger,
+        CancellationToken cancellationToken)
     {
-        var data = await IReplicatedStoreProvider.Of(options.Connection)
-            .ConnectAsync(options, incarnations, time, logger, cancellationToken).ConfigureAwait(false);
-        return new ReplicatedStore(new ConnectedStore(data, incarnations, options, time));
+        StoreShard[] shards =
+        [
+            new(0, options, incarnations(), time, logger),
+            .. options.Shards.Select(shard => new StoreShard(shard.Key, options.For(shard.Value), incarnations(), time, logger)),
+        ];
+        var store = new ReplicatedStore(new ConnectedStore(shards, options, time));
+        try
+        {
+            await shards[0].ConnectAsync(cancellationToken).ConfigureAwait(false);
+            if (store.Stores.Leases is { } leases) await leases.StartAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            return store;
+        }
+        catch
+        {
+            await store.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
+
+    /// <summary>The incarnation of the store that has a partition, as far as this silo knows. A move changes it, like a loss.</summary>
+    internal string IncarnationOf(int partition) => _store.ShardOf(partition).Incarnation.Value;
 
     /// <summary>Verifies that the current incarnation is the one somebody else saw.</summary>
     /// <exception cref="StoreException">It is another one; nothing was done.</exception>
-    public async Task ExpectAsync(string incarnation, CancellationToken cancellationToken = default)
+    public Task ExpectAsync(string incarnation, CancellationToken cancellationToken = default) =>
+        ExpectAsync(0, incarnation, cancellationToken);
+
+    /// <summary>The same for the store of a partition.</summary>
+    internal async Task ExpectAsync(int partition, string incarnation, CancellationToken cancellationToken = default)
     {
-        if (Incarnation.Value == incarnation) return;
-        await Data.Session.ReadmitAsync(cancellationToken).ConfigureAwait(false);
-        if (Incarnation.Value != incarnation)
-            throw new StoreException(CallOutcome.NotApplied, $"the store is incarnation {Incarnation.Value}, not {incarnation}.");
+        if (IncarnationOf(partition) == incarnation) return;
+        await _store.RunAsync(partition, shard => shard.Data.Session.ReadmitAsync(cancellationToken)).ConfigureAwait(false);
+        if (IncarnationOf(partition) != incarnation)
+            throw new StoreException(CallOutcome.NotApplied, $"the store is incarnation {IncarnationOf(partition)}, not {incarnation}.");
     }
 
     /// <summary>Checks that the server is still the admitted one. For a caller that finds data missing.</summary>
     /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
     public Task RecognizeAsync(CancellationToken cancellationToken = default) => Data.Session.RecognizeAsync(cancellationToken);
 
-    /// <summary>
-    /// Checks that the store has everything it acknowledged to this silo, and starts a new incarnation if not. It also writes, so that even
-    /// an idle silo has something to miss.
-    /// </summary>
-    /// <exception cref="StoreException">The store did not answer, or must not be used.</exception>
-    internal async Task AuditAsync(CancellationToken cancellationToken)
-    {
-        await Data.AuditAsync(cancellationToken).ConfigureAwait(false);
-        await ReserveAsync(0, Numbering.Lives, 0, cancellationToken).ConfigureAwait(false);
-    }
+    /// <inheritdoc cref="StoreShard.AuditAsync"/>
+    internal Task AuditAsync(CancellationToken cancellationToken) => _store[0].AuditAsync(cancellationToken);
 
     /// <inheritdoc cref="IStoreSession.RereadSettingsAsync"/>
     internal Task RereadSettingsAsync(CancellationToken cancellationToken) => Data.Session.RereadSettingsAsync(cancellationToken);
 
-    /// <inheritdoc cref="ConnectedStore.CondemnAsync"/>
+    /// <inheritdoc cref="StoreShard.CondemnAsync"/>
     internal Task CondemnAsync(string incarnation, string evidence, CancellationToken cancellationToken) =>
-        _store.CondemnAsync(incarnation, evidence, cancellationToken);
+        _store[0].CondemnAsync(incarnation, evidence, cancellationToken);
 
     /// <summary>Reads a grain; <see cref="GrainRecord.None"/> when it does not exist.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken = default) =>
-        Data.Grains.ReadAsync(grain, GrainPart.All, cancellationToken);
+        _store.ReadAsync(grain, GrainPart.All, cancellationToken);
 
     /// <summary>Reads a grain's pending delta, without its state and operations.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<GrainRecord> ReadPendingAsync(string grain, CancellationToken cancellationToken = default) =>
-        Data.Grains.ReadAsync(grain, GrainPart.Pending, cancellationToken);
+        _store.ReadAsync(grain, GrainPart.Pending, cancellationToken);
 
     /// <summary>Reads a grain's version, schema and state, without the rest.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<GrainRecord> ReadStateAsync(string grain, CancellationToken cancellationToken = default) =>
-        Data.Grains.ReadAsync(grain, GrainPart.State, cancellationToken);
+        _store.ReadAsync(grain, GrainPart.State, cancellationToken);
 
     /// <summary>
     /// Reads what identifies a grain's state: version, name of the last write, schema and digest. It is one small field, and concurrent
@@ -158,7 +167,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<GrainRecord> ReadVersionAsync(string grain, CancellationToken cancellationToken = default) =>
-        Data.Grains.ReadAsync(grain, GrainPart.Version, cancellationToken);
+        _store.ReadAsync(grain, GrainPart.Version, cancellationToken);
 
     /// <summary>
     /// As <see cref="ReadVersionAsync"/>, batched with concurrent ones. For reads that no call waits for.
@@ -166,7 +175,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <returns>What the store has; null where it cannot be read.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
     internal Task<GrainRecord?> LookAsync(int partition, string grain) =>
-        _looks[partition % _looks.Length].RunAsync(new(partition, grain));
+        _store.CallAsync(grain, shard => _looks.RunAsync(shard, new(partition, grain)));
 
     /// <summary>
     /// Reads a grain or a part of it. If the metadata in its hash is unreadable, resets that and reads again.
@@ -198,15 +207,14 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     public Task<GrainCommit> WriteAsync(int partition, GrainWrite write)
     {
         ArgumentNullException.ThrowIfNull(write);
-        var lane = _writers[partition % _writers.Length];
-        return write.Eviction is { Operations.Count: > 0 } ? EvictAsync(write.Eviction) : lane.RunAsync(new WriteRequest(partition, write));
+        return write.Eviction is { Operations.Count: > 0 } ? EvictAsync(write.Eviction) : _store.Commits.WriteAsync(partition, write);
 
         // In this order an operation is in the ring or in the archive, wherever the store dies.
         async Task<GrainCommit> EvictAsync(Eviction eviction) => await Operations.ArchiveAsync(
                 partition, write.Incarnation, ArchivePage.DigestOf(write.Key), eviction.Mark.Count, eviction.Operations)
             .ConfigureAwait(false)
-            ? await lane.RunAsync(new WriteRequest(partition, write)).ConfigureAwait(false)
-            : new GrainCommit(GrainCommitStatus.NewIncarnation, write.ExpectedVersion, 0);
+            ? await _store.Commits.WriteAsync(partition, write).ConfigureAwait(false)
+            : GrainCommits.Outdated(write);
     }
 
     /// <summary>Reserves numbers for grain lives of a partition under the current incarnation.</summary>
@@ -228,7 +236,7 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <returns>Their hashes; may name one that was never written. Shorter than <paramref name="most"/> at the end.</returns>
     public Task<IReadOnlyList<string>> ListGrainsAsync(
         int partition, string after, int most, CancellationToken cancellationToken = default) =>
-        Data.Grains.ListAsync(
+        _store.ListAsync(
             partition, after is "" ? Keys.BucketStart(partition, 0) : after, Keys.BucketStart(partition, ReplicatedKeys.Buckets), most,
             cancellationToken);
 
@@ -264,46 +272,13 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
         Data.Notes.RegisterAsync(Register.Classes, what, note, isNew: true, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => Data.Session.DisposeAsync();
-
-    private async Task<ReservedNumbers?> ReserveAsync(int partition, Numbering what, int count, CancellationToken cancellationToken)
+    public async ValueTask DisposeAsync()
     {
-        await Vouched.Value.WaitAsync(cancellationToken).ConfigureAwait(false);
-        return await Data.Grains.ReserveAsync(partition, Incarnation.Value, what, count, cancellationToken).ConfigureAwait(false);
+        foreach (var shard in _store.Shards) await shard.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<GrainCommit>> CommitAsync(IReadOnlyList<WriteRequest> batch)
-    {
-        await Vouched.Value.ConfigureAwait(false);
-        if (await Data.Grains.CommitAsync(batch).ConfigureAwait(false) is not var (commits, unlisted))
-            return [.. batch.Select(request => new GrainCommit(GrainCommitStatus.NewIncarnation, request.Write.ExpectedVersion, 0))];
-        await RequireNothingLostAsync(batch, commits).ConfigureAwait(false);
-        ConflictMetrics.Committed(batch, commits, unlisted);
-        return commits;
-    }
-
-    /// <summary>
-    /// Notices a store that has silently lost writes. A grain's version only rises, so a lower one under the same incarnation is proof.
-    /// Dots that are in use might be handed out again, so the store gets a new incarnation before anything else is written.
-    /// </summary>
-    private async Task RequireNothingLostAsync(IReadOnlyList<WriteRequest> batch, GrainCommit[] commits)
-    {
-        for (var i = 0; i < commits.Length; i++)
-        {
-            var (found, expected) = (commits[i].Version, batch[i].Write.ExpectedVersion);
-            if (commits[i].Status != GrainCommitStatus.Conflict || found >= expected) continue;
-            // A missing grain may have been collected. The partition remembers the highest version that it removed.
-            if (found == 0
-                && (await Data.Tombstones.ReadVersionAsync(batch[i].Partition, default).ConfigureAwait(false)).Version >= expected)
-                continue;
-            await CondemnAsync(batch[i].Incarnation, $"{batch[i].Write.Key} is at version {found} but was at {expected}", default)
-                .ConfigureAwait(false);
-            for (var k = 0; k < commits.Length; k++)
-                if (commits[k].Status == GrainCommitStatus.Conflict)
-                    commits[k] = new GrainCommit(GrainCommitStatus.NewIncarnation, batch[k].Write.ExpectedVersion, 0);
-            return;
-        }
-    }
+    private Task<ReservedNumbers?> ReserveAsync(int partition, Numbering what, int count, CancellationToken cancellationToken) =>
+        _store.CallAsync(partition, shard => shard.ReserveAsync(partition, what, count, cancellationToken));
 
     private static RegisteredSite ReadSite(string record) => JsonSerializer.Deserialize(record, SiteRegistryJson.Default.RegisteredSite)!;
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
@@ -10,6 +12,20 @@ public sealed class ReplicatedStoreOptions
 
     /// <summary>Part of every key; constant for the life of the data.</summary>
     public string ServiceId { get; set; } = "";
+
+    /// <summary>Number of partitions: 64, 128 or 256. The same in all sites, for the life of the data.</summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public int Partitions { get; internal set; } = ReplicatedKeys.Partitions;
+
+    /// <summary>The names of grains and buckets.</summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public ReplicatedKeys Keys => new(ServiceId) { Count = Partitions };
+
+    /// <summary>How to reach the site's further stores, by number. <see cref="Connection"/> is for store 0.</summary>
+    internal Dictionary<int, ScriptedStoreOptions> Shards { get; } = [];
+
+    /// <summary>Which store has what; null where there is one.</summary>
+    internal SiteLayout? Layout { get; set; }
 
     /// <summary>Maximum writes per commit. Default 64; 1 to 256.</summary>
     /// <remarks>Larger batches cost less per write, but a batch's first write waits for a longer script.</remarks>
@@ -41,4 +57,12 @@ public sealed class ReplicatedStoreOptions
     /// Maximum conflicts listed per partition; a new one evicts the oldest, and evictions are counted. Default 4,096; at least 1.
     /// </summary>
     public int MaxConflicts { get; set; } = 4_096;
+
+    /// <summary>The same options for another store.</summary>
+    internal ReplicatedStoreOptions For(ScriptedStoreOptions connection)
+    {
+        var options = (ReplicatedStoreOptions)MemberwiseClone();
+        options.Connection = connection;
+        return options;
+    }
 }

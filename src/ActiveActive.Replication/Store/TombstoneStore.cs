@@ -12,19 +12,28 @@ internal sealed class TombstoneStore(ConnectedStore store)
     /// </summary>
     public static readonly CrdtLimits AllLives = new() { MaxBytes = int.MaxValue };
 
-    public RetiredLivesLog Log { get; } = new(store.Data.Tombstones);
+    /// <inheritdoc cref="RetiredLivesLog.ReadAsync"/>
+    public Task<StoredLives> ReadLivesAsync(int partition, StoredLives? known, CancellationToken cancellationToken) =>
+        store.CallAsync(partition, shard => new RetiredLivesLog(shard.Data.Tombstones).ReadAsync(partition, known, cancellationToken));
+
+    /// <inheritdoc cref="RetiredLivesLog.AddAsync"/>
+    public Task AddLivesAsync(
+        int partition, string incarnation, StoredLives known, LifeSet lives, bool areUntold, CancellationToken cancellationToken) =>
+        store.RunAsync(partition, shard => new RetiredLivesLog(shard.Data.Tombstones)
+            .AddAsync(partition, incarnation, known, lives, areUntold, cancellationToken), PartitionNeed.Notes);
 
     /// <summary>The retired lives of a partition.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<RetiredLives> ReadRetiredAsync(int partition, CancellationToken cancellationToken = default) =>
-        (await Log.ReadAsync(partition, null, cancellationToken).ConfigureAwait(false)).Retired;
+        (await ReadLivesAsync(partition, null, cancellationToken).ConfigureAwait(false)).Retired;
 
     /// <summary>
     /// The version of a partition's retired lives that some grains have not been told of yet; empty when all have.
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<string> ReadUntoldAsync(int partition, CancellationToken cancellationToken = default) =>
-        (await store.Data.Tombstones.ReadVersionAsync(partition, cancellationToken).ConfigureAwait(false)).Untold;
+        (await store.CallAsync(
+            partition, shard => shard.Data.Tombstones.ReadVersionAsync(partition, cancellationToken)).ConfigureAwait(false)).Untold;
 
     /// <summary>Retires a partition's lives in one value, which every release reads, unless others were retired since the read.</summary>
     /// <param name="partition">The partition.</param>
@@ -41,15 +50,17 @@ internal sealed class TombstoneStore(ConnectedStore store)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(lives);
-        return await store.Data.Tombstones.ReplaceLivesAsync(
-            partition, incarnation, before.Version, lives.Encode(), lives.Intervals, areUntold, cancellationToken).ConfigureAwait(false)
+        return await store.CallAsync(partition, shard => shard.Data.Tombstones.ReplaceLivesAsync(
+            partition, incarnation, before.Version, lives.Encode(), lives.Intervals, areUntold, cancellationToken),
+            PartitionNeed.Notes).ConfigureAwait(false)
             ? new RetiredLives(before.Version + 1, lives) : null;
     }
 
     /// <summary>Notes that all grains that remembered retired lives were told.</summary>
     /// <exception cref="StoreException">The call failed or its outcome is unknown. Safe to retry.</exception>
     public Task NoteToldAsync(int partition, string incarnation, string untold, CancellationToken cancellationToken = default) =>
-        store.Data.Tombstones.NoteToldAsync(partition, incarnation, untold, cancellationToken);
+        store.RunAsync(partition, shard => shard.Data.Tombstones.NoteToldAsync(
+            partition, incarnation, untold, cancellationToken), PartitionNeed.OnlyCopy);
 
     /// <summary>The tombstones of a partition that have been unchanged longest.</summary>
     /// <returns>Their hashes, and since when in ms of Unix time. May name grains that hold something again, or that do not exist; never
@@ -57,13 +68,15 @@ internal sealed class TombstoneStore(ConnectedStore store)
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
         int partition, int most, CancellationToken cancellationToken = default) =>
-        store.Data.Tombstones.ListOldestAsync(partition, most, cancellationToken);
+        store.CallAsync(
+            partition, shard => shard.Data.Tombstones.ListOldestAsync(partition, most, cancellationToken), PartitionNeed.AllGrains);
 
     /// <summary>The tombstones of a partition up to a time, latest first; see the other overload.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<IReadOnlyList<(string Grain, long Since)>> ListAsync(
         int partition, long until, int skip, int most, CancellationToken cancellationToken = default) =>
-        store.Data.Tombstones.ListLatestAsync(partition, until, skip, most, cancellationToken);
+        store.CallAsync(partition, shard => shard.Data.Tombstones.ListLatestAsync(
+            partition, until, skip, most, cancellationToken), PartitionNeed.AllGrains);
 
     /// <summary>Updates the index of tombstones for those that were not collected.</summary>
     /// <param name="partition">The partition.</param>
@@ -79,6 +92,7 @@ internal sealed class TombstoneStore(ConnectedStore store)
     {
         ArgumentNullException.ThrowIfNull(living);
         ArgumentNullException.ThrowIfNull(postponed);
-        return store.Data.Tombstones.SettleAsync(partition, incarnation, living, postponed, cancellationToken);
+        return store.RunAsync(
+            partition, shard => shard.Data.Tombstones.SettleAsync(partition, incarnation, living, postponed, cancellationToken));
     }
 }

@@ -25,8 +25,8 @@ public sealed class WriteCounts(string incarnation)
     public const int Slots = CommitSlots + 1;
 
     private readonly Lock _gate = new();
-    private readonly long[] _acknowledged = new long[ReplicatedKeys.Partitions * Slots];
-    private readonly bool[] _isTaken = new bool[ReplicatedKeys.Partitions * Slots];
+    private readonly long[] _acknowledged = new long[ReplicatedKeys.MostPartitions * Slots];
+    private readonly bool[] _isTaken = new bool[ReplicatedKeys.MostPartitions * Slots];
 
     internal string Incarnation => incarnation;
 

@@ -30,7 +30,7 @@ internal sealed class BuryHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var asked = TombstoneMessage.Decode(request.Payload);
-        var incarnation = runtime.Store.Incarnation.Value;
+        var incarnation = runtime.Store.IncarnationOf(asked.Partition);
         // A removed site may hold data that is long gone here, and it would be trusted.
         var others = await runtime.Sites.OthersAsync(cancellationToken);
         if (!others.Contains(request.From))

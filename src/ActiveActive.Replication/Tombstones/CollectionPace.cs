@@ -8,7 +8,7 @@ internal sealed class CollectionPace(AntiEntropyOptions options, TimeProvider ti
     private const int PartitionsAtOnce = 8;
 
     private readonly RepairPace _pace = new(PartitionsAtOnce, options.TombstonesPerSecond, long.MaxValue, time);
-    private readonly Task[] _running = [.. Enumerable.Repeat(Task.CompletedTask, ReplicatedKeys.Partitions)];
+    private readonly Task[] _running = [.. Enumerable.Repeat(Task.CompletedTask, ReplicatedKeys.MostPartitions)];
 
     /// <summary>Completes when all collectors have ended.</summary>
     public Task Ended => Task.WhenAll([.. _running]);

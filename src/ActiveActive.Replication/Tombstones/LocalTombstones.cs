@@ -29,7 +29,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     /// <exception cref="Exception">The other site or the local store did not answer; retry.</exception>
     public async Task LearnAsync(int partition, SiteId peer, CancellationToken cancellationToken)
     {
-        var (incarnation, link) = (runtime.Store.Incarnation.Value, runtime.Link.GetPeer(peer));
+        var (incarnation, link) = (runtime.Store.IncarnationOf(partition), runtime.Link.GetPeer(peer));
         var intervals = LifePages.IntervalsIn(runtime.PageBytes);
         foreach (var page in LifePages.Of((await runtime.Retired.ReadAsync(partition)).Lives, intervals))
             await link.CallAsync(
@@ -64,7 +64,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
         while (true)
         {
             var known = await runtime.Retired.GetStoredAsync(partition);
-            if (runtime.Store.Incarnation.Value != incarnation) return false;
+            if (runtime.Store.IncarnationOf(partition) != incarnation) return false;
             if (known.Retired.Lives.Covers(lives))
             {
                 if (grains is not null) await ForgetAsync(partition, incarnation, known.Retired, grains);
@@ -74,7 +74,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
             try
             {
                 if (runtime.Formats.Format == ClassFormat.Two)
-                    await runtime.Store.Tombstones.Log.AddAsync(partition, incarnation, known, lives, grains is null, cancellationToken);
+                    await runtime.Store.Tombstones.AddLivesAsync(partition, incarnation, known, lives, grains is null, cancellationToken);
                 else
                     await runtime.Store.Tombstones.RetireAsync(
                         partition, incarnation, known.Retired, known.Retired.Lives.Union(lives), grains is null, cancellationToken);
@@ -95,7 +95,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
         var untold = await runtime.Store.Tombstones.ReadUntoldAsync(partition, cancellationToken);
         if (untold.Length == 0) return;
         var retired = await runtime.Retired.ReadAsync(partition);
-        if (runtime.Store.Incarnation.Value != incarnation) return;
+        if (runtime.Store.IncarnationOf(partition) != incarnation) return;
         for (IReadOnlyList<string> page = await runtime.Store.ListGrainsAsync(partition, "", PageSize, cancellationToken); page.Count > 0;
              page = await runtime.Store.ListGrainsAsync(partition, page[^1], PageSize, cancellationToken))
         {
@@ -155,7 +155,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
             key => Find(partition, key) is var (grain, state) ? grain.Forget(state, incarnation, retired.Version) : Task.CompletedTask));
 
     private (IReplicaExtension Grain, string State)? Find(int partition, string key) =>
-        runtime.Keys.TryParse(key, out var grain, out var state) && ReplicatedKeys.PartitionOf(grain) == partition
+        runtime.Keys.TryParse(key, out var grain, out var state) && runtime.Keys.PartitionFor(grain) == partition
         && runtime.Merging.Reach(grain) is { } replica ? (replica, state) : null;
 }
 
@@ -168,7 +168,7 @@ internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandl
     {
         var asked = TombstoneMessage.Decode(request.Payload);
         if (!await runtime.Tombstones.RetireAsync(
-            asked.Partition, runtime.Store.Incarnation.Value, Read(asked.Lives), asked.Grains.Count > 0 ? asked.Grains : null,
+            asked.Partition, runtime.Store.IncarnationOf(asked.Partition), Read(asked.Lives), asked.Grains.Count > 0 ? asked.Grains : null,
             cancellationToken))
             throw new SiteUnavailableException($"the store of site {runtime.Site} has just started a new incarnation.");
     }

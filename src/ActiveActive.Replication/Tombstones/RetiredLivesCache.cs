@@ -8,7 +8,7 @@ namespace ActiveActive.Replication;
 /// </summary>
 internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
 {
-    private readonly Entry[] _entries = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(_ => new Entry())];
+    private readonly Entry[] _entries = [.. Enumerable.Range(0, ReplicatedKeys.MostPartitions).Select(_ => new Entry())];
 
     /// <summary>The retired lives of a partition.</summary>
     /// <param name="partition">The partition.</param>
@@ -20,7 +20,7 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
     public async ValueTask<StoredLives> GetStoredAsync(int partition, long least = 0)
     {
         var entry = _entries[partition];
-        var (incarnation, doubts) = (runtime.Store.Incarnation.Value, Volatile.Read(ref entry.Doubts));
+        var (incarnation, doubts) = (runtime.Store.IncarnationOf(partition), Volatile.Read(ref entry.Doubts));
         if (entry.Known is { } known && Suffices(known)) return known.Lives;
         // The first read may have begun before this call; the second cannot have.
         var read = await JoinReadAsync(partition, entry);
@@ -51,8 +51,8 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
     private async Task<Reading> ReadAsync(int partition, Entry entry)
     {
         // Taken before the read, so that the result is at least that new.
-        var (incarnation, doubts) = (runtime.Store.Incarnation.Value, Volatile.Read(ref entry.Doubts));
-        var lives = await runtime.Store.Tombstones.Log.ReadAsync(partition, entry.Known?.Lives, CancellationToken.None);
+        var (incarnation, doubts) = (runtime.Store.IncarnationOf(partition), Volatile.Read(ref entry.Doubts));
+        var lives = await runtime.Store.Tombstones.ReadLivesAsync(partition, entry.Known?.Lives, CancellationToken.None);
         return entry.Known = new Reading(incarnation, doubts, lives);
     }
 

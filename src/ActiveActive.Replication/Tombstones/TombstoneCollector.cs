@@ -34,9 +34,10 @@ internal sealed partial class TombstoneCollector(int partition, ReplicationRunti
         if (_pause > TimeSpan.Zero && runtime.Time.GetElapsedTime(_failed) < _pause) return;
         try
         {
-            var (incarnation, isMoreDue) = (runtime.Store.Incarnation.Value, true);
+            var (incarnation, isMoreDue) = (runtime.Store.IncarnationOf(partition), true);
             await runtime.Tombstones.TellAsync(partition, incarnation, cancellationToken);
-            while (isMoreDue && runtime.Store.Incarnation.Value == incarnation && runtime.Relay.Owned.Any(r => r.Partition == partition))
+            while (isMoreDue && runtime.Store.IncarnationOf(partition) == incarnation
+                && runtime.Relay.Owned.Any(r => r.Partition == partition))
             {
                 await runtime.Collecting.RunAsync(
                     async () =>

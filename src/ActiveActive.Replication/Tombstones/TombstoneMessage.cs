@@ -23,7 +23,8 @@ internal sealed record TombstoneMessage(int Partition, IReadOnlyList<string> Gra
         {
             if (JsonSerializer.Deserialize(
                 bytes.Span, TombstoneJson.Default.TombstoneMessage) is { Grains.Count: <= MaxGrains, Lives: not null } message
-                && (uint)message.Partition < ReplicatedKeys.Partitions && message.Grains.All(grain => grain is not null)) return message;
+                && (uint)message.Partition < ReplicatedKeys.MostPartitions
+                    && message.Grains.All(grain => grain is not null)) return message;
         }
         catch (JsonException)
         {

@@ -24,6 +24,10 @@ public sealed record BackupHeader
 
     /// <summary>The highest epoch of any group when the backup began.</summary>
     public long Epoch { get; init; }
+
+    /// <summary>Number of partitions of replicated state; null for 64.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Partitions { get; set; }
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>

@@ -52,6 +52,7 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
             $"chaos --seed {own.Seed} --seconds {own.Length.TotalSeconds:0.###} --profile {world.Plan.Options.Profile} --silos "
             + $"{world.Plan.Options.Silos}")
             + (world.Plan.Options.Store is "" ? "" : $" --store {world.Plan.Options.Store}")
+            + (world.Plan.Options.Stores == 1 ? "" : $" --stores {world.Plan.Options.Stores}")
             + (own.Areas is null ? "" : $" --faults {string.Join(',', own.Areas.Select(a => a.ToString().ToLowerInvariant()))}")
             + (world.Plan.Options.SiloProgram is { } program ? $" --silo-program {program}" : "")
             + (own.Application is { } path ? $" --application {path}" : "");

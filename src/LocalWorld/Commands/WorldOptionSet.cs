@@ -22,6 +22,7 @@ internal sealed class WorldOptionSet
     };
 
     private readonly Option<string> _store = StoreKinds.Option();
+    private readonly Option<int> _stores = StoreKinds.CountOption();
     private readonly Option<int?> _port = new("--port")
     { Description = "First port of the world's block of 100. Default: a free block." };
     private readonly Option<string?> _silo = new("--silo-program")
@@ -113,7 +114,8 @@ internal sealed class WorldOptionSet
     {
         foreach (var option in new Option[]
         {
-            _silos, _profile, _store, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId, _ownSilos,
+            _silos, _profile, _store, _stores, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId,
+            _ownSilos,
             _gateway, _hub, _hubUnits, _arbiter,
         })
             command.Options.Add(option);
@@ -126,6 +128,7 @@ internal sealed class WorldOptionSet
         Data = data,
         Profile = parsed.GetValue(_profile)!,
         Store = parsed.GetValue(_store) ?? "",
+        Stores = parsed.GetValue(_stores),
         Port = parsed.GetValue(_port),
         SiloSettings = Settings(parsed.GetValue(_siloSettings)),
         GatewaySettings = Settings(parsed.GetValue(_gatewaySettings)),

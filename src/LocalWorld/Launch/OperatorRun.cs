@@ -11,7 +11,8 @@ internal static class OperatorRun
     /// <remarks>A no-op if they exist; refuses if the arbiter has lost groups that a store knows.</remarks>
     /// <exception cref="WorldException">It is refused; the message says why.</exception>
     public static Task CreateGroupsAsync(WorldPlan plan, CancellationToken cancellationToken) =>
-        RunAsync("the creation of the groups of strong state", plan, ["create"], cancellationToken);
+        RunAsync("the creation of the groups of strong state", plan,
+            ["create", "--partitions", plan.Options.SiloSettings.GetValueOrDefault("Replication:Partitions", "64")], cancellationToken);
 
     /// <summary>Restores a backup to site a of a world in which no silo runs yet.</summary>
     /// <exception cref="WorldException">It is refused; the message says why.</exception>
@@ -32,6 +33,7 @@ internal static class OperatorRun
         "--service-id", plan.Options.ServiceId, "--key-file", plan.Folder.KeyFile,
         "--arbiter-kind", plan.Arbiter!.Kind, "--arbiter", string.Join(',', plan.Arbiter.Endpoints.Select(e => e.Origin())),
         .. plan.Sites.SelectMany(s => new[] { "--store", $"{s.Site}={s.StoreConnectionString}" }),
+        .. plan.Sites.SelectMany(s => s.Shards.SelectMany(n => new[] { "--store", $"{s.Site}/{n.Key}={n.Value.StoreConnectionString}" })),
     ];
 
     private static Task RunAsync(string what, WorldPlan plan, string[] command, CancellationToken cancellationToken) =>

@@ -17,6 +17,9 @@ internal sealed class SitePlan(string site, string clusterId, string folder)
     /// <summary>The store; set by the role that serves it.</summary>
     public string StoreConnectionString { get; set; } = "";
 
+    /// <summary>Its further stores by number. Each is planned as if it were a site's only one, in a folder of its own.</summary>
+    public Dictionary<int, SitePlan> Shards { get; } = [];
+
     /// <summary>ADO.NET invariant of the membership database.</summary>
     public string MembershipInvariant { get; set; } = "";
 

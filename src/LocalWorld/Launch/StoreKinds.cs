@@ -26,6 +26,17 @@ internal static class StoreKinds
         return option;
     }
 
+    /// <summary>The option <c>--stores</c>.</summary>
+    public static Option<int> CountOption()
+    {
+        var option = new Option<int>("--stores")
+        {
+            DefaultValueFactory = _ => 1,
+            Description = "Stores per site; at least what the data folder has. Those added to a world are filled by 'operator spread'.",
+        };
+        return option.AcceptOnlyFromAmong([.. Enumerable.Range(1, WorldOptions.MaxStores).Select(count => $"{count}")]);
+    }
+
     /// <exception cref="WorldException">The site has its data in the other kind, and would start empty.</exception>
     public static bool IsPostgres(WorldPlan plan, SitePlan site)
     {

@@ -12,6 +12,9 @@ internal sealed record WorldOptions
     /// <summary>Maximum silos per site.</summary>
     public const int MaxSilos = 9;
 
+    /// <summary>Maximum stores per site.</summary>
+    public const int MaxStores = 4;
+
     /// <summary>Sites of a local world.</summary>
     public static IReadOnlyList<string> Sites { get; } = ["a", "b"];
 
@@ -34,6 +37,9 @@ internal sealed record WorldOptions
 
     /// <summary>The kind of each site's store that was named, as <see cref="StoreKinds"/> reads it.</summary>
     public string Store { get; init; } = "";
+
+    /// <summary>Stores of each site, unless its folder has more.</summary>
+    public int Stores { get; init; } = 1;
 
     /// <summary>First port of the world's block; null to choose a free block.</summary>
     public int? Port { get; init; }

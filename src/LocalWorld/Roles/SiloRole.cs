@@ -53,6 +53,7 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
             ["SiteLink__AuthorityFile"] = site.Certificates.AuthorityFile,
             ["Faults__Enabled"] = "true",
         };
+        foreach (var (store, shard) in site.Shards) settings[$"Store__Shards__{store}__ConnectionString"] = shard.StoreConnectionString;
         settings["Replication__KeyFile"] = plan.Folder.ReplicationKeyFile;
         if (!LacksStreams(program)) settings["Streams__Hub"] = HubRole.ApplicationHub;
         settings["Streams__Partitions"] = HubRole.ApplicationPartitions.ToString(CultureInfo.InvariantCulture);

@@ -14,9 +14,21 @@ internal sealed class SiteStoreRole(Func<WorldPlan, SitePlan, ProcessSpec> redis
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<ProcessSpec>> PlanAsync(WorldPlan plan, CancellationToken cancellationToken) =>
-        await Task.WhenAll(plan.Sites.Select(site => (site, isPostgres: StoreKinds.IsPostgres(plan, site))).ToArray().Select(
-            each => each.isPostgres
-                ? PlanAsync(each.site, plan.Ports.Take(), cancellationToken) : Task.FromResult(redis(plan, each.site))));
+        await Task.WhenAll(plan.Sites.Select(site => (site, isPostgres: StoreKinds.IsPostgres(plan, site))).ToArray().SelectMany(
+            each => StoresOf(plan, each.site).Select(async (store, number) =>
+            {
+                var spec = each.isPostgres ? await PlanAsync(store, plan.Ports.Take(), cancellationToken) : redis(plan, store);
+                return number == 0 ? spec : spec with { Name = $"{spec.Name}-{number}" };
+            })));
+
+    private static IEnumerable<SitePlan> StoresOf(WorldPlan plan, SitePlan site)
+    {
+        yield return site;
+        for (var number = 1; number < plan.Options.Stores || Directory.Exists(FolderOf(number)); number++)
+            yield return site.Shards[number] = new(site.Site, site.ClusterId, Directory.CreateDirectory(FolderOf(number)).FullName);
+
+        string FolderOf(int number) => Path.Combine(site.Folder, $"shard-{number}");
+    }
 
     private static async Task<ProcessSpec> PlanAsync(SitePlan site, int port, CancellationToken cancellationToken)
     {

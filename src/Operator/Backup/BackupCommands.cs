@@ -5,6 +5,7 @@ using ActiveActive.Client.Commands;
 using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
 using ActiveActive.Operator.Ownership;
+using ActiveActive.Operator.Stores;
 using ActiveActive.Store;
 using Spectre.Console;
 
@@ -40,10 +41,10 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var file = parsed.GetValue(to) ?? throw new UsageException(
                 "--to FILE is required; to check a backup, use 'backup check FILE'.");
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
-            var (site, connection) = SiteOf(parsed.GetValue(_site), found.AllStores());
+            var own = SiteOf(parsed.GetValue(_site), found.AllStores());
             var arbiter = parsed.GetValue(_withoutStrong) ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
             using var _ = arbiter as IDisposable;
-            var backup = new SiteBackup(site, connection, found.ServiceId, arbiter, TimeProvider.System);
+            var backup = new SiteBackup(own, arbiter, TimeProvider.System);
             var (header, summary, damaged) = await TellingAsync(
                 screen, () => backup.Progress,
                 BackupFile.WriteAsync(file, parsed.GetValue(force), stream => backup.SaveAsync(stream, stop))).ConfigureAwait(false);
@@ -79,32 +80,33 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         {
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
             var stores = found.AllStores();
-            var (site, connection) = SiteOf(parsed.GetValue(_site), stores);
+            var own = SiteOf(parsed.GetValue(_site), stores);
             // Without strong state, the other site may already have been restored from its own backup.
-            if (parsed.GetValue(_withoutStrong)) stores = [(site, connection)];
+            if (parsed.GetValue(_withoutStrong)) stores = [own];
             return await BackupFile.ReadAsync(parsed.GetValue(from)!, async (header, _, records) =>
             {
                 var arbiter = parsed.GetValue(_withoutStrong) || header.Groups == 0
                     ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
                 using var connected = arbiter as IDisposable;
-                var restore = new SiteRestore(site, stores, found.ServiceId, arbiter, TimeProvider.System);
+                var restore = new SiteRestore(own.Site, stores, arbiter, TimeProvider.System);
                 var states = await TellingAsync(screen, () => restore.Progress, restore.RunAsync(header, records(stop), stop))
                     .ConfigureAwait(false);
                 var took = TimeProvider.System.GetElapsedTime(began);
                 screen.Show(
-                    new { backup = header.Id, site = site.Value, records = states, seconds = took.TotalSeconds },
+                    new { backup = header.Id, site = own.Site.Value, records = states, seconds = took.TotalSeconds },
                     console => console.Write(
-                        $"{states:N0} states are in the store of site {site} again, after {took.TotalSeconds:0.0} s: start the silos\n"));
+                        $"{states:N0} states are in the store of site {own.Site} again, after {took.TotalSeconds:0.0} s: "
+                        + "start the silos\n"));
                 return ClientProgram.Ok;
             }, stop).ConfigureAwait(false);
         });
         return command;
     }
 
-    public static (SiteId Site, string Connection) SiteOf(string? name, IReadOnlyList<(SiteId Site, string Connection)> stores)
+    public static StoreSet SiteOf(string? name, IReadOnlyList<StoreSet> stores)
     {
         if (name is null) return stores[0];
-        return stores.Where(s => s.Site.Value == name).Select(s => ((SiteId, string)?)s).FirstOrDefault()
+        return stores.FirstOrDefault(s => s.Site.Value == name)
             ?? throw new UsageException($"the store of site {name} is unknown: specify it with --store {name}=CONNECTION.");
     }
 

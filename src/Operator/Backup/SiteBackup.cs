@@ -1,16 +1,15 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Operator.Stores;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 
 namespace ActiveActive.Operator.Backup;
 
 /// <summary>Copies all grain state of a site while its silos keep running.</summary>
-/// <param name="site">The site.</param>
-/// <param name="connection">Its store.</param>
-/// <param name="serviceId">Constant for the life of the data.</param>
+/// <param name="given">Its stores.</param>
 /// <param name="arbiter">Records who owns strong state; null to omit it.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SiteBackup(SiteId site, string connection, string serviceId, IArbiter? arbiter, TimeProvider time)
+internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider time)
 {
     private BackupWriter? _writer;
 
@@ -23,24 +22,39 @@ internal sealed class SiteBackup(SiteId site, string connection, string serviceI
     public async Task<(BackupHeader Header, BackupSummary Summary, IReadOnlyList<string> Damaged)> SaveAsync(
         Stream stream, CancellationToken cancellationToken)
     {
-        var store = new SiteStore(connection, serviceId);
-        await using var strong = await store.InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
-        var replicated = await store.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
-        await using var session = replicated.Session;
-        await using var states = await store.OpenSiteStatesAsync().ConfigureAwait(false);
+        var (site, stores) = (given.Site, (await given.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false)).RequireAtRest());
+        await using var strong = new OpenStores<IStrongInspection>(
+            number => stores[number].InspectStrongAsync(mayFence: false, cancellationToken), store => store);
+        await using var replicated = new OpenStores<IReplicatedData>(
+            number => stores[number].InspectReplicatedAsync(cancellationToken), store => store.Session);
+        foreach (var number in stores.Used)
+        {
+            var notes = await LayoutNotes.ReadAsync(await replicated.OpenAsync(number).ConfigureAwait(false), cancellationToken)
+                .ConfigureAwait(false);
+            notes.RequireName(site, number);
+            if (number > 0 && notes.Name is null)
+                throw new ConflictException($"the store that was given as {site}/{number} is empty: check its connection string.");
+            await strong.OpenAsync(number).ConfigureAwait(false);
+        }
+
+        await using var states = await stores[0].OpenSiteStatesAsync().ConfigureAwait(false);
         var (groups, epoch) = arbiter is null
             ? default : await StrongBackup.LookAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
         var header = new BackupHeader
         {
-            Id = Guid.NewGuid().ToString("N"), ServiceId = serviceId, Site = site.Value, BeganAt = time.GetUtcNow(), Groups = groups,
-            Epoch = epoch.Value,
+            Id = Guid.NewGuid().ToString("N"), ServiceId = given.ServiceId, Site = site.Value, BeganAt = time.GetUtcNow(), Groups = groups,
+            Epoch = epoch.Value, Partitions = stores.Partitions == ReplicatedKeys.Partitions ? null : stores.Partitions,
         };
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
         // Strong state last, so the backup never has a cart emptied by an order without that order.
         await states.SaveAsync(writer, cancellationToken).ConfigureAwait(false);
-        var damaged = await ReplicatedBackup.SaveAsync(replicated, serviceId, writer, cancellationToken).ConfigureAwait(false);
-        if (arbiter is not null)
-            await StrongBackup.SaveAsync(strong, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
+        var damaged = await ReplicatedBackup.SaveAsync(
+            partition => replicated.All[stores.StoreOf(partition)], stores[0].Keys, writer, cancellationToken).ConfigureAwait(false);
+        if (((await given.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false)).Layout?.Moves ?? 0) != (stores.Layout?.Moves ?? 0))
+            throw new ConflictException(
+                $"site {site} began to move data between its stores: back up after 'operator spread' has finished.");
+        var logs = stores.Used.Length == 1 ? strong.All[0] : new ShardedInspection(strong.All, stores.Layout!.Groups);
+        if (arbiter is not null) await StrongBackup.SaveAsync(logs, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
         return (header, await writer.CompleteAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false), damaged);
     }
 }

@@ -1,17 +1,17 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
+using ActiveActive.Operator.Stores;
+using ActiveActive.Replication;
 using ActiveActive.Store;
 
 namespace ActiveActive.Operator.Backup;
 
 /// <summary>Writes a backup into the empty store of a site, while no silo runs.</summary>
 /// <param name="site">The site.</param>
-/// <param name="stores">The site's store, and any others that must also be empty.</param>
-/// <param name="serviceId">Constant for the life of the data.</param>
+/// <param name="stores">The site's stores, and those of other sites, which must also be empty.</param>
 /// <param name="arbiter">Receives the groups of strong state; null to omit them.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SiteRestore(
-    SiteId site, IReadOnlyList<(SiteId Site, string Connection)> stores, string serviceId, IArbiter? arbiter, TimeProvider time)
+internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, IArbiter? arbiter, TimeProvider time)
 {
     private const int StatesAtOnce = 64;
     private long _count;
@@ -26,14 +26,13 @@ internal sealed class SiteRestore(
     /// <exception cref="ActiveActiveException">A store is not empty, or a store or the arbiter does not respond.</exception>
     public async Task<long> RunAsync(BackupHeader backup, IAsyncEnumerable<BackupRecord> records, CancellationToken cancellationToken)
     {
-        if (backup.ServiceId != serviceId)
-            throw new UsageException($"it is a backup of service '{backup.ServiceId}', not of '{serviceId}': see --service-id.");
-        foreach (var (other, connection) in stores)
-            await RequireEmptyAsync(other, connection, other == site ? backup.Id : null, cancellationToken).ConfigureAwait(false);
-        var own = new SiteStore(stores.First(s => s.Site == site).Connection, serviceId);
-        await using var states = await own.OpenSiteStatesAsync().ConfigureAwait(false);
-        await using var replicated = await own.BeginRestoreAsync(backup.Id, time, cancellationToken).ConfigureAwait(false);
-        await using var strongStore = arbiter is null || backup.Groups == 0 ? null : own.OpenStrong(site, backup.Groups, arbiter);
+        var own = await PrepareAsync(backup, cancellationToken).ConfigureAwait(false);
+        await using var states = await own[0].OpenSiteStatesAsync().ConfigureAwait(false);
+        await using var replicated = new OpenStores<ReplicatedRestore>(
+            number => own[number].BeginRestoreAsync(backup.Id, time, cancellationToken), restore => restore);
+        foreach (var number in own.Used) await replicated.OpenAsync(number).ConfigureAwait(false);
+        await own[0].UseAsync(data => LayoutNotes.NotePartitionsAsync(data, own.Partitions), cancellationToken).ConfigureAwait(false);
+        await using var strongStore = arbiter is null || backup.Groups == 0 ? null : own.OpenStrong(backup.Groups, arbiter);
         var strong = strongStore is null
             ? null : await StrongRestore.BeginAsync(strongStore, arbiter!, site, backup, time, cancellationToken).ConfigureAwait(false);
 
@@ -41,7 +40,8 @@ internal sealed class SiteRestore(
         await foreach (var record in records.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             _count++;
-            if (record.Part == BackupPart.Replicated) await replicated.WriteAsync(record, cancellationToken).ConfigureAwait(false);
+            if (record.Part == BackupPart.Replicated)
+                await replicated.All[own.StoreOf(record.Section)].WriteAsync(record, cancellationToken).ConfigureAwait(false);
             else if (record.Part == BackupPart.Site) waiting.Add(states.RestoreAsync(record));
             else if (strong is not null) await strong.WriteAsync(record, cancellationToken).ConfigureAwait(false);
             if (waiting.Count < StatesAtOnce) continue;
@@ -51,14 +51,36 @@ internal sealed class SiteRestore(
 
         await Task.WhenAll(waiting).ConfigureAwait(false);
         if (strong is not null) await strong.FinishAsync([.. stores.Select(s => s.Site)], cancellationToken).ConfigureAwait(false);
-        await replicated.FinishAsync(cancellationToken).ConfigureAwait(false);
+        // Store 0 last: it keeps the silos out.
+        foreach (var number in own.Used.Reverse()) await replicated.All[number].FinishAsync(cancellationToken).ConfigureAwait(false);
         return _count;
     }
 
-    /// <summary>Existing data would be merged with the backup, or lost.</summary>
-    private async Task RequireEmptyAsync(SiteId other, string connection, string? restored, CancellationToken cancellationToken)
+    /// <summary>Checks that the backup fits, and lays out every site that has several stores.</summary>
+    private async Task<StoreSet> PrepareAsync(BackupHeader backup, CancellationToken cancellationToken)
     {
-        if (!await new SiteStore(connection, serviceId).IsEmptyAsync(restored, cancellationToken).ConfigureAwait(false))
+        var own = stores.First(set => set.Site == site) with { Partitions = backup.Partitions ?? ReplicatedKeys.Partitions };
+        if (backup.ServiceId != own.ServiceId)
+            throw new UsageException($"it is a backup of service '{backup.ServiceId}', not of '{own.ServiceId}': see --service-id.");
+        if (!ReplicatedKeys.IsCount(own.Partitions)) throw new BackupException($"its {own.Partitions} partitions need a later release.");
+        foreach (var set in stores)
+            foreach (var number in set.Connections.Keys)
+                await RequireEmptyAsync(set.Site, set[number], set.Site == site ? backup.Id : null, cancellationToken)
+                    .ConfigureAwait(false);
+        if (arbiter is null || backup.Groups == 0)
+            return own.Connections.Count == 1 ? own : throw new UsageException(
+                "without strong state a backup is restored into store 0 alone: name only that, and run 'operator spread' later.");
+        foreach (var other in stores.Where(set => set.Site != site))
+            await (other with { Partitions = own.Partitions }).LayOutAsync(arbiter, backup.Groups, cancellationToken).ConfigureAwait(false);
+        var laidOut = await own.LayOutAsync(arbiter, backup.Groups, cancellationToken).ConfigureAwait(false);
+        return laidOut.Partitions == own.Partitions ? laidOut.RequireAtRest() : throw new ConflictException(
+            $"site {site} is laid out for {laidOut.Partitions} partitions, not {own.Partitions}: empty its stores and the arbiter.");
+    }
+
+    /// <summary>Existing data would be merged with the backup, or lost.</summary>
+    private static async Task RequireEmptyAsync(SiteId other, SiteStore store, string? restored, CancellationToken cancellationToken)
+    {
+        if (!await store.IsEmptyAsync(restored, cancellationToken).ConfigureAwait(false))
             throw new ConflictException(
                 $"the store of site {other} is not empty. A restore needs an empty installation: stop all silos, empty every site's store "
                 + "and the arbiter, and try again.");

@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
+using ActiveActive.Operator.Stores;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -86,15 +88,19 @@ internal sealed class OwnershipAccess
 
     /// <summary>The stores of all sites.</summary>
     /// <exception cref="UsageException">They cannot be found.</exception>
-    public IReadOnlyList<(SiteId Site, string Connection)> AllStores()
+    public IReadOnlyList<StoreSet> AllStores()
     {
         var given = Stores.Count > 0
             ? [.. Stores.Select(Parse)]
-            : World.TryReadWorld()?.Stores.Where(s => s.Kind is "garnet" or "redis" or "postgres-store")
-            .Select(s => (SiteId.Parse(s.Site), s.Endpoint)).ToArray() ?? [];
-        return given.Length > 0
-            ? given : throw new UsageException(
+            : World.TryReadWorld()?.Stores.Where(s => s.Kind is "garnet" or "redis" or "postgres-store").GroupBy(s => s.Site)
+                .SelectMany(site => site.Select((s, number) => (Site: SiteId.Parse(s.Site), Number: number, s.Endpoint))).ToArray() ?? [];
+        if (given.Length == 0)
+            throw new UsageException(
                 "there are no stores: name each site's with --store SITE=CONNECTION, or a local world with --world DIR.");
+        if (given.DistinctBy(store => (store.Site, store.Number)).Count() < given.Length)
+            throw new UsageException("--store names one store twice: a site's further stores are SITE/1=…, SITE/2=… and so on.");
+        return [.. given.GroupBy(
+            s => s.Site, (site, all) => new StoreSet(site, all.ToDictionary(s => s.Number, s => s.Endpoint), ServiceId))];
     }
 
     /// <summary>A connection string, or the one in <c>@FILE</c> or <c>$VARIABLE</c>.</summary>
@@ -109,6 +115,11 @@ internal sealed class OwnershipAccess
                 $"a store's URL begins with {kind}://, not with redis://, rediss:// or postgres://: name the assembly of its provider "
                 + "with --provider FILE.");
     }
+
+    /// <returns>Null unless it is the number of a store.</returns>
+    public static int? NumberIn(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number < StoreLayout.MostStores
+            ? number : null;
 
     private void LoadProviders()
     {
@@ -131,14 +142,16 @@ internal sealed class OwnershipAccess
         _ => text,
     };
 
-    private (SiteId, string) Parse(string text)
+    private (SiteId, int, string) Parse(string text)
     {
         var parts = text.Split('=', 2);
-        if (parts.Length != 2 || !SiteId.TryParse(parts[0], out var site) || parts[1].Length == 0)
+        var name = parts[0].Split('/', 2);
+        if (parts.Length != 2 || !SiteId.TryParse(name[0], out var site) || parts[1].Length == 0
+            || NumberIn(name.ElementAtOrDefault(1) ?? "0") is not { } number)
             throw new UsageException(
                 "--store takes SITE=CONNECTION, e.g. a=redis-a:6379, or SITE=@FILE or SITE=$VARIABLE to read the "
-                + "connection string from there.");
-        return (site, ConnectionIn(parts[1]));
+                + "connection string from there. A further store is SITE/1=… up to SITE/15=….");
+        return (site, number, ConnectionIn(parts[1]));
     }
 
     private T Fill<T>(T options, TimeSpan timeout) where T : ArbiterHttpOptions

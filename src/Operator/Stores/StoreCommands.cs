@@ -35,10 +35,11 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
                 throw new UsageException("give either --to STORE or --reopen.");
             if (parsed.GetValue(drops) && !parsed.GetValue(reopen)) throw new UsageException("--drop-later-writes needs --reopen.");
             var (screen, found) = (common.Screen(parsed), access(parsed));
-            var (moving, old) = BackupCommands.SiteOf(parsed.GetValue(site), found.AllStores());
+            var given = BackupCommands.SiteOf(parsed.GetValue(site), found.AllStores());
             var arbiter = found.Connect(common.Timeout(parsed));
             using var connected = arbiter as IDisposable;
-            var move = new StoreMove(moving, new(old, found.ServiceId), arbiter, lease(parsed), TimeProvider.System);
+            var (moving, old) = (given.Site, (await given.ReadAsync(arbiter: null, stop).ConfigureAwait(false)).RequireAtRest());
+            var move = new StoreMove(moving, old[0], arbiter, lease(parsed), TimeProvider.System);
             if (parsed.GetValue(to) is not { } target)
             {
                 await move.ReopenAsync(parsed.GetValue(drops), stop).ConfigureAwait(false);
@@ -46,8 +47,9 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
                 return ClientProgram.Ok;
             }
 
+            var next = new SiteStore(found.ConnectionIn(target), found.ServiceId) { Partitions = old.Partitions };
             var (records, damaged) = await BackupCommands.TellingAsync(
-                screen, () => move.Progress, move.RunAsync(new(found.ConnectionIn(target), found.ServiceId), stop)).ConfigureAwait(false);
+                screen, () => move.Progress, move.RunAsync(next, stop)).ConfigureAwait(false);
             screen.Show(new { site = moving.Value, records, damaged }, console => console.Write(
                 $"{records:N0} records of site {moving} are in the new store"
                 + (damaged.Count == 0 ? "" : $", without {damaged.Count:N0} damaged states that the other site will supply")

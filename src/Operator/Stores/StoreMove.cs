@@ -42,7 +42,7 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
         await copier.FlushAsync().ConfigureAwait(false);
         foreach (var (key, part, value) in await oldStates.ReadCheckpointsAsync().ConfigureAwait(false))
             await states.WriteCheckpointAsync(key, part, value).ConfigureAwait(false);
-        var damaged = await ReplicatedBackup.SaveAsync(old, from.ServiceId, copier, cancellationToken).ConfigureAwait(false);
+        var damaged = await ReplicatedBackup.SaveAsync(_ => old, from.Keys, copier, cancellationToken).ConfigureAwait(false);
         await replicated.CopyNotesAsync(old.Notes, cancellationToken).ConfigureAwait(false);
         if (HasRun(stopped, await LookAsync(old, cancellationToken).ConfigureAwait(false)))
         {
@@ -95,8 +95,10 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
         var groups = await new OwnershipRegister(arbiter).GroupsAsync(cancellationToken).ConfigureAwait(false);
         if (groups.Count == 0) throw new ConflictException("the arbiter knows no groups: check --arbiter and --arbiter-prefix.");
         var copies = new HashSet<InSyncMember>();
-        foreach (var other in groups.SelectMany(group => group.Record.InSync).Select(member => member.Site).Distinct().Where(isServing))
-            if (await IncarnationOfAsync(other, cancellationToken).ConfigureAwait(false) is { } life) copies.Add(new(other, life));
+        foreach (var member in groups.SelectMany(group => group.Record.InSync).Distinct().Where(member => isServing(member.Site)))
+            if (await IncarnationOfAsync(member.Site, StoreNumbers.Of(member.StoreIncarnation), cancellationToken)
+                .ConfigureAwait(false) is { } life)
+                copies.Add(new(member.Site, life));
         if (groups.Count(group => !copies.Overlaps(group.Record.InSync)) is > 0 and var alone)
             throw new ConflictException(
                 $"no running site has all writes of {alone} groups of strong state: start both sites, wait until 'operator show' has them "
@@ -108,11 +110,11 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
     {
         await using var old = await from.InspectStrongAsync(mayFence: false, cancellationToken).ConfigureAwait(false);
         return (await old.ReadLogsAsync(0, [0], bytes: 1, cancellationToken).ConfigureAwait(false))[0]?.Life
-            != await IncarnationOfAsync(site, cancellationToken).ConfigureAwait(false);
+            != await IncarnationOfAsync(site, 0, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<string?> IncarnationOfAsync(SiteId of, CancellationToken cancellationToken) =>
-        (await arbiter.ReadAsync([OwnershipKeys.Store(of)], cancellationToken).ConfigureAwait(false)).RequireEntries()
+    private async Task<string?> IncarnationOfAsync(SiteId of, int number, CancellationToken cancellationToken) =>
+        (await arbiter.ReadAsync([OwnershipKeys.StoreOf(of, number)], cancellationToken).ConfigureAwait(false)).RequireEntries()
             is [{ Exists: true } store] ? OwnershipRecords.DecodeStore(store.Value.Span).Incarnation : null;
 
     private async Task<Signs> LookAsync(IReplicatedData old, CancellationToken cancellationToken)

@@ -46,7 +46,14 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         }
 
         var other = simulation.Sites.Single(s => s != site);
-        var store = simulation.Store(site);
+        var number = simulation.Options.Stores > 1 ? _world.Random.Next(simulation.Options.Stores) : 0;
+        var store = simulation.Store(site, number);
+        if (simulation.Options.Stores > 1 && _world.Chance(0.4))
+        {
+            InjectIntoOneOfSeveral(site, number);
+            return;
+        }
+
         switch (_world.Random.Next(simulation.Options.OnlyTheSiteLinkFails ? 2 : simulation.Options.ArbiterForgets ? 15 : 14))
         {
             case 0:
@@ -114,6 +121,22 @@ internal sealed class FaultPlan(StrongSimulation simulation)
                 simulation.Arbiter.Forget(_world.Random.Next(1, 6));
                 break;
         }
+    }
+
+    private void InjectIntoOneOfSeveral(SiteId site, int number)
+    {
+        var (store, group) = (simulation.Store(site, number), new GroupId(_world.Random.Next(simulation.Options.Groups)));
+        if (_world.Chance(0.3))
+        {
+            simulation.Move(site, group, number);
+            return;
+        }
+
+        // It returns about when its groups are released, and one of them arrives just before.
+        store.IsDown = true;
+        _world.Note("store down", number, () => $"{site}/{number}");
+        _world.At(_world.Between(4_000, 8_000), () => store.IsDown = false);
+        _world.At(_world.Between(3_500, 6_000), () => simulation.Route(group)?.HandOver(group, site));
     }
 
     private void Cut(long duration, params (string From, string To)[] ways)

@@ -137,7 +137,7 @@ internal sealed class Invariants(StrongSimulation simulation)
         if (simulation.Options.ArbiterForgets || !_acknowledged.TryGetValue(group, out var acknowledged)) return;
         foreach (var member in _records[group].InSync)
         {
-            var store = simulation.Store(member.Site);
+            var store = simulation.Store(member);
             if (store.Member != member) continue; // that life of the store is over: nobody can take over from it any more
             if (simulation.Cells is { } cells)
             {

@@ -222,7 +222,9 @@ internal sealed class SimulatedSilo
                 break;
             case ProbeStore:
                 var sentAt = Now;
-                _simulation.Store(Site).Probe(incarnation => Run(() => _ownership.OnStoreWritten(incarnation, sentAt - _clockShift)));
+                for (var store = 0; store < _simulation.Options.Stores; store++)
+                    _simulation.Store(Site, store).Probe(
+                        incarnation => Run(() => _ownership.OnStoreWritten(incarnation, sentAt - _clockShift)));
                 break;
             case HoldGroup hold:
                 _hosted[hold.Holder.Group] = new HostedGroup(hold.Holder)
@@ -241,6 +243,8 @@ internal sealed class SimulatedSilo
                 break;
         }
     }
+
+    private SimulatedStore OwnStore(HostedGroup hosted) => _simulation.Store(new InSyncMember(Site, hosted.Holder.OwnStoreIncarnation));
 
     private void Commit(CommitOwnership commit)
     {
@@ -283,7 +287,7 @@ internal sealed class SimulatedSilo
                 _simulation.Restart(this);
                 break;
             case HolderRecovered recovered:
-                hosted.Committed = _simulation.Store(Site).State(hosted.Holder.Group).Copy();
+                hosted.Committed = OwnStore(hosted).State(hosted.Holder.Group).Copy();
                 foreach (var entry in recovered.Log.Entries.Where(e => e.Sequence <= recovered.Log.Committed))
                     hosted.Committed.Apply(entry);
                 break;
@@ -307,7 +311,7 @@ internal sealed class SimulatedSilo
     {
         var group = hosted.Holder.Group;
         var request = send.Request;
-        var own = _simulation.Store(Site);
+        var own = OwnStore(hosted);
         if (_simulation.Options.Mutant == Mutant.CopyBeforeReceipt && request.Kind == StoreRequestKind.BeginJoin)
             _earlyCopies[group] = (own.Log(group).Copy(), own.State(group).Copy());
         if (request.Kind != StoreRequestKind.Install)
@@ -335,7 +339,7 @@ internal sealed class SimulatedSilo
     }
 
     private void Send(HostedGroup hosted, SiteId site, StoreRequest request, GroupState? copied) =>
-        _simulation.Links.Send(Site.Value, site.Value, () => _simulation.Store(site).Take(hosted.Holder.Group, request, copied, reply =>
+        _simulation.Links.Send(Site.Value, site.Value, () => _simulation.Deliver(Site, site, hosted.Holder.Group, request, copied, reply =>
             _simulation.Links.Send(site.Value, Site.Value, () => Run(() =>
             {
                 if (_simulation.Options.Mutant == Mutant.DropUncommittedSuffix && request.Kind == StoreRequestKind.Fence)

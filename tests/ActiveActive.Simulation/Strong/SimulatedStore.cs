@@ -6,9 +6,11 @@ namespace ActiveActive.Simulation.Strong;
 /// <summary>
 /// One site's store: a group log per group, each request atomic. Can be down, slow, and come back without its last writes.
 /// </summary>
-internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutant mutant, Invariants invariants, CellInvariants? cells)
+internal sealed class SimulatedStore(
+    World world, SiteId site, int number, int groups, Mutant mutant, Invariants invariants, CellInvariants? cells)
 {
-    private readonly StoredGroup[] _groups = [.. Enumerable.Range(0, groups).Select(_ => new StoredGroup($"{site}0"))];
+    private readonly StoredGroup[] _groups =
+        [.. Enumerable.Range(0, groups).Select(_ => new StoredGroup(StoreNumbers.Name($"{site}0", number)))];
     private readonly GroupState[] _states = [.. Enumerable.Range(0, groups).Select(_ => new GroupState())];
     private readonly bool[] _hasLost = new bool[groups];
     private readonly Dictionary<(GroupId, string Copy, string Cell), long> _staged = [];
@@ -16,7 +18,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
 
     public SiteId Site => site;
 
-    public string Incarnation { get; private set; } = $"{site}0";
+    public string Incarnation { get; private set; } = StoreNumbers.Name($"{site}0", number);
 
     public bool IsDown { get; set; }
 
@@ -84,7 +86,7 @@ internal sealed class SimulatedStore(World world, SiteId site, int groups, Mutan
     /// <summary>Restarts as a new incarnation, with only a prefix of its data and no fence.</summary>
     public void LoseTail()
     {
-        if (mutant != Mutant.SameIncarnationAfterLoss) Incarnation = $"{site}{++_life}";
+        if (mutant != Mutant.SameIncarnationAfterLoss) Incarnation = StoreNumbers.Name($"{site}{++_life}", number);
         for (var i = 0; i < _groups.Length; i++)
         {
             var had = _groups[i].Log.Copy();

@@ -13,17 +13,19 @@ internal static class StrongCommand
         var cells = new Option<bool>("--cells") { Description = "Cells, patches, records, copies and forced takeovers." };
         var silos = ScheduleOptions.Silos();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
+        var stores = new Option<int>("--stores") { Description = "Stores per site; not with --cells.", DefaultValueFactory = _ => 1 };
         var workers = ScheduleOptions.Workers();
         var trace = ScheduleOptions.Trace();
         var command = new Command(
             "strong", "Strong state: ownership, fencing, synchronous replication.") { seed, schedules, seconds, silos, groups, mutant,
-            forgets, cells, workers, trace };
+            forgets, cells, stores, workers, trace };
         command.SetAction(result =>
         {
             var options = new StrongOptions(result.GetValue(seed), result.GetValue(mutant))
             {
                 SilosPerSite = result.GetValue(silos),
                 Groups = result.GetValue(groups),
+                Stores = result.GetValue(stores),
                 ArbiterForgets = result.GetValue(forgets),
                 HasCells = result.GetValue(cells),
                 Trace = result.GetValue(trace),

@@ -11,6 +11,9 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// <summary>Groups: even ones are registers, odd ones counters.</summary>
     public int Groups { get; init; } = 2;
 
+    /// <summary>Stores per site, between which groups are moved at random. More than one only without <see cref="HasCells"/>.</summary>
+    public int Stores { get; init; } = 1;
+
     /// <summary>Clients.</summary>
     public int Clients { get; init; } = 4;
 

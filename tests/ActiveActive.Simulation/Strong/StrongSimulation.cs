@@ -17,6 +17,7 @@ public sealed class StrongSimulation
     private readonly List<SimulatedClient> _clients = [];
     private readonly Dictionary<string, int> _runs = new(StringComparer.Ordinal);
     private readonly SimulatedStore[] _stores;
+    private readonly Dictionary<(SiteId, GroupId), (int From, int To, long KnownAt)> _moves = [];
 
     private StrongSimulation(StrongOptions options)
     {
@@ -40,7 +41,13 @@ public sealed class StrongSimulation
 
         Links = new Links(World);
         Arbiter = new SimulatedArbiter(World, Links, options.Mutant, Invariants) { KeepsHistory = options.ArbiterForgets };
-        _stores = [.. Sites.Select(s => new SimulatedStore(World, s, options.Groups, options.Mutant, Invariants, Cells))];
+        if (options is { HasCells: true, Stores: > 1 }) throw new ArgumentException("cells are simulated in one store.", nameof(options));
+        _stores =
+        [
+            .. from site in Sites
+               from number in Enumerable.Range(0, options.Stores)
+               select new SimulatedStore(World, site, number, options.Groups, options.Mutant, Invariants, Cells),
+        ];
     }
 
     internal StrongOptions Options { get; }
@@ -127,7 +134,28 @@ public sealed class StrongSimulation
         };
     }
 
-    internal SimulatedStore Store(SiteId site) => _stores[site == Sites[0] ? 0 : 1];
+    internal SimulatedStore Store(SiteId site, int number = 0) => _stores[(site == Sites[0] ? 0 : Options.Stores) + number];
+
+    internal SimulatedStore Store(InSyncMember member) => Store(member.Site, StoreNumbers.Of(member.StoreIncarnation));
+
+    /// <summary>Where some silo of a site believes that a group belongs. For a while after a move, they differ.</summary>
+    internal int NumberOf(SiteId site, GroupId group) => !_moves.TryGetValue((site, group), out var move) ? group.Value % Options.Stores
+        : World.Now < move.KnownAt && World.Chance(0.5) ? move.From : move.To;
+
+    /// <summary>Finds the store for a request, as a silo of its site does.</summary>
+    internal void Deliver(SiteId from, SiteId site, GroupId group, StoreRequest request, GroupState? copied, Action<LogReply> answer)
+    {
+        var number = request.StoreIncarnation is "" ? NumberOf(site, group) : StoreNumbers.Of(request.StoreIncarnation);
+        if (from != site && request.Kind == StoreRequestKind.Append && number != NumberOf(site, group))
+            answer(new(LogStatus.OtherIncarnation, "", 0, default, 0, Log: null));
+        else Store(site, number).Take(group, request, copied, answer);
+    }
+
+    internal void Move(SiteId site, GroupId group, int to)
+    {
+        World.Note("moves", group.Value, () => $"{group} to store {to} of {site}");
+        _moves[(site, group)] = (NumberOf(site, group), to, World.Now + World.Between(0, 3_000));
+    }
 
     /// <summary>A process a client might call: usually the one on record, sometimes any, also one that should be gone.</summary>
     internal SimulatedSilo? Route(GroupId group)
@@ -166,8 +194,8 @@ public sealed class StrongSimulation
 
     private void Play()
     {
-        Arbiter.Apply(OwnershipOperations.Create(
-            Enumerable.Range(0, Options.Groups).Select(i => new GroupId(i)), [.. _stores.Select(s => s.Member)], g => Sites[g.Value % 2]));
+        Arbiter.Apply(Enumerable.Range(0, Options.Groups).Aggregate(ArbiterTransaction.Empty, (creation, group) => OwnershipOperations.Add(
+            creation, new(group), Sites.Select(site => Store(site, NumberOf(site, new(group))).Member), Sites[group % 2])));
         if (Options.TakeOversByHand) SayTakeOvers(isAutomatic: false);
         foreach (var site in Sites)
             for (var i = 1; i <= Options.SilosPerSite; i++)
@@ -195,7 +223,7 @@ public sealed class StrongSimulation
         foreach (var store in _stores) (store.IsDown, store.Slowness) = (false, 0);
         foreach (var process in _processes.ToArray()) process.Wake();
         foreach (var group in Enumerable.Range(0, Cells is null ? 0 : Options.Groups).Select(i => new GroupId(i)))
-            if (!Invariants.Record(group).InSync.Any(m => Store(m.Site).Member == m)) Force(group, World.Pick(Sites));
+            if (!Invariants.Record(group).InSync.Any(m => Store(m).Member == m)) Force(group, World.Pick(Sites));
     }
 
     private void SayTakeOvers(bool isAutomatic)
@@ -229,7 +257,7 @@ public sealed class StrongSimulation
     {
         var record = Invariants.Record(group);
         // Every in-sync store has lost data, so the group stays down until an operator decides. Nothing else may keep it down.
-        if (!record.InSync.Any(m => Store(m.Site).Member == m)) return;
+        if (!record.InSync.Any(m => Store(m).Member == m)) return;
         if (!_processes.Any(p => p.Serves(group)))
             throw new InvariantBrokenException($"I9 {group}: nobody serves it {Options.Healing} after healing; recorded {record}");
         if (record.InSync.Count != Sites.Count)
@@ -240,7 +268,7 @@ public sealed class StrongSimulation
         foreach (var each in _stores) Cells?.CheckContent(each, group);
         if (group.Value % 2 == 0 || Cells is not null) return;
         var holder = _processes.First(p => p.Serves(group)).Ownership.Holders[group];
-        var store = Store(record.InSync[0].Site);
+        var store = Store(record.InSync[0]);
         var state = store.State(group).Copy();
         foreach (var entry in store.Log(group).Entries.Where(e => e.Sequence <= holder.Committed)) state.Apply(entry);
         var broken = CounterBounds.Check(history, new Dictionary<string, long> { [group.ToString()] = state.Value ?? 0 });

@@ -15,8 +15,8 @@ public sealed class RetiredLivesBackupTests() : ReplicatedStoreTests(new Throwaw
     {
         var lives = LifeSet.Of(Enumerable.Range(1, 50_000).Select(n => new GrainLife(SiteId.Parse("a"), "a0", 2 * (ulong)n)));
         await using var store = await ConnectAsync();
-        await store.Tombstones.Log.AddAsync(
-            5, store.Incarnation.Value, await store.Tombstones.Log.ReadAsync(5, null, default), lives, areUntold: false, default);
+        await store.Tombstones.AddLivesAsync(
+            5, store.Incarnation.Value, await store.Tombstones.ReadLivesAsync(5, null, default), lives, areUntold: false, default);
         using var file = new MemoryStream();
         using var writer = await BackupWriter.CreateAsync(
             file, new() { Id = "1f", ServiceId = "test", Site = "a", BeganAt = DateTimeOffset.UnixEpoch, Groups = 64, Epoch = 7 });

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActiveActive.Crdts;
+using ActiveActive.Replication;
 using ActiveActive.Tests.Stores;
 using StackExchange.Redis;
 
@@ -13,7 +14,7 @@ public sealed class RetiredLivesFormatTests() : ReplicatedStoreTests(new Throwaw
     {
         await using var store = await ConnectAsync();
         await using var redis = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
-        var (database, log, partition) = (redis.GetDatabase(), store.Tombstones.Log, 0);
+        var (database, log, partition) = (redis.GetDatabase(), new RetiredLivesLog(store.Data.Tombstones), 0);
         await store.RetireAsync(0, store.Incarnation.Value, await store.ReadRetiredAsync(0), Lives(1, 2), areUntold: false);
         await log.AddAsync(0, store.Incarnation.Value, await log.ReadAsync(0, null, default), Lives(9), areUntold: true, default);
         var fields = (await database.HashGetAllAsync(Keys.Partition(0))).Where(field => field.Name.StartsWith("r"))

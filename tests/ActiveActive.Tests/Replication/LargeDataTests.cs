@@ -44,7 +44,7 @@ public sealed class LargeDataTests
         await Until.AnswerAsync("site b to be filled", () => store.Inbox.ReadAsync(Partition, sites.A.Id, Token), inbox => inbox.IsWhole);
         Assert.Equal(Crowd.Length, (await store.Digests.ListBucketAsync(Partition, Bucket, cancellationToken: Token)).Count);
         Assert.Equal(lives.Encode(), (await store.ReadRetiredAsync(Partition, Token)).Lives.Encode());
-        var stored = await Runtime(sites.A).Store.Tombstones.Log.ReadAsync(Partition, null, Token);
+        var stored = await Runtime(sites.A).Store.Tombstones.ReadLivesAsync(Partition, null, Token);
         Assert.Equal(isOtherOlder ? lives.Encode() : [], stored.OneValue.ToArray());
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Backup;
+using ActiveActive.Operator.Stores;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
@@ -64,7 +65,7 @@ public sealed class BackupStoreTests : IAsyncLifetime
         var acknowledged = chain.Acknowledged;
         var (header, summary, damaged) = await BackupFile.WriteAsync(
             FileName, replaces: false,
-            stream => new SiteBackup(A, source.ConnectionString, Service, arbiter, TimeProvider.System).SaveAsync(stream, Cancelled));
+            stream => new SiteBackup(new(A, source.ConnectionString, Service), arbiter, TimeProvider.System).SaveAsync(stream, Cancelled));
         await stop.CancelAsync();
         await writing;
         var fresh = new VolatileArbiter();
@@ -114,7 +115,7 @@ public sealed class BackupStoreTests : IAsyncLifetime
         await using (var replicated = await ConnectAsync(_redis)) await WriteAsync(replicated, "cart/1", "state", operations: 1);
         await BackupFile.WriteAsync(
             FileName, replaces: false,
-            stream => new SiteBackup(A, _redis.ConnectionString, Service, arbiter, TimeProvider.System).SaveAsync(stream, Cancelled));
+            stream => new SiteBackup(new(A, _redis.ConnectionString, Service), arbiter, TimeProvider.System).SaveAsync(stream, Cancelled));
     }
 
     /// <summary>The first site has strong state for both; the other one brings what only it had.</summary>
@@ -147,7 +148,8 @@ public sealed class BackupStoreTests : IAsyncLifetime
     private Task<long> RestoreAsync(
         SiteId site, IReadOnlyList<(SiteId, string)> stores, IArbiter? arbiter, int most = int.MaxValue) => BackupFile.ReadAsync(
         FileName,
-        (header, _, records) => new SiteRestore(site, stores, Service, arbiter, TimeProvider.System)
+        (header, _, records) => new SiteRestore(
+            site, [.. stores.Select(store => new StoreSet(store.Item1, store.Item2, Service))], arbiter, TimeProvider.System)
             .RunAsync(header, SomeAsync(records(Cancelled), most), Cancelled),
         Cancelled);
 

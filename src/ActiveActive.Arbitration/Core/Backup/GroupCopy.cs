@@ -105,6 +105,11 @@ public sealed record LogLook(
     /// <summary>Whether the group or one of the entries is in format 2.</summary>
     public bool IsFormatTwo { get; init; }
 
+    /// <summary>Whether nothing was appended between two reads. A new holder may replace a tail with one of the same length.</summary>
+    internal bool EndsAs(LogLook earlier) =>
+        (Life, Epoch, Generation, Committed, Last) == (earlier.Life, earlier.Epoch, earlier.Generation, earlier.Committed, earlier.Last)
+        && (Last == Committed || (Entries is [.., var now] && earlier.Entries is [.., var then] && now.Epoch == then.Epoch));
+
     /// <summary>Whether the log has further entries.</summary>
     internal bool IsCutShort(long known) => (Entries.Count == 0 ? Math.Max(known, Base) : Entries[^1].Sequence) < Last;
 }

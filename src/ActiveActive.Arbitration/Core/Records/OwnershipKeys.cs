@@ -35,6 +35,9 @@ public static class OwnershipKeys
     /// <summary>Key of the record of a site's store.</summary>
     public static string Store(SiteId site) => $"{Root}store/{site}";
 
+    /// <summary>The same for any of its stores.</summary>
+    internal static string StoreOf(SiteId site, int store) => store == 0 ? Store(site) : $"{Store(site)}/{store}";
+
     /// <summary>Reads the key of a session.</summary>
     public static bool TryParseSession(string key, out SiteId site, out string silo)
     {

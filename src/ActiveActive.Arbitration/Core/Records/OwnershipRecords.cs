@@ -120,6 +120,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     /// <summary>Whether the silo agrees to format 2 of strong state.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool TakesFormatTwo { get; set; }
+
+    /// <summary>One bit for each store of its site that the silo can use; null for store 0 alone.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Stores { get; set; }
 }
 
 /// <summary>Who holds a group, and whose stores have all of it.</summary>

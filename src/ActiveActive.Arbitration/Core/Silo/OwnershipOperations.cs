@@ -15,11 +15,14 @@ public static class OwnershipOperations
         IEnumerable<GroupId> groups, IReadOnlyList<InSyncMember> stores, Func<GroupId, SiteId> preferredSite)
     {
         ArgumentOutOfRangeException.ThrowIfZero(stores.Count);
-        return groups.Aggregate(ArbiterTransaction.Empty, (transaction, group) => transaction.Put(
-            OwnershipKeys.Group(group),
-            ArbiterRevision.Absent,
-            OwnershipRecords.Encode(new GroupRecord(default, null, [.. stores.OrderBy(s => s.Site)], 1, preferredSite(group)))));
+        return groups.Aggregate(ArbiterTransaction.Empty, (transaction, group) => Add(transaction, group, stores, preferredSite(group)));
     }
+
+    /// <summary>Adds the creation of one group to a transaction.</summary>
+    internal static ArbiterTransaction Add(ArbiterTransaction to, GroupId group, IEnumerable<InSyncMember> stores, SiteId preferred) =>
+        to.Put(
+            OwnershipKeys.Group(group), ArbiterRevision.Absent,
+            OwnershipRecords.Encode(new GroupRecord(default, null, [.. stores.OrderBy(s => s.Site)], 1, preferred)));
 
     /// <summary>
     /// Takes a group from its holder and gives it to a store outside the set. Acknowledged writes may be lost; the note records which set

@@ -25,11 +25,14 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool EndsSession { get; private set; }
 
-    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end, bool isLeaving, bool takesFormatTwo)
+    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end, bool isLeaving, bool takesFormatTwo, int stores)
     {
         EndsSession = end;
         _keys.Add(key);
-        var session = new SessionRecord(nonce, attempt, end) { IsLeaving = isLeaving && !end, TakesFormatTwo = takesFormatTwo };
+        var session = new SessionRecord(nonce, attempt, end)
+        {
+            IsLeaving = isLeaving && !end, TakesFormatTwo = takesFormatTwo, Stores = stores == 1 ? null : stores,
+        };
         Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(session));
     }
 

@@ -144,4 +144,7 @@ internal sealed record SeenSession(
 
     /// <summary>Whether it may be handed a group. A stopping silo would hand it back.</summary>
     public bool Stays(MonotonicTime now, LeaseTimings timings) => IsLive(now, timings) && !Record.IsLeaving;
+
+    /// <summary>False if it cannot use the store that its site has in a group's set.</summary>
+    public bool Reaches(GroupRecord group) => StoreNumbers.In(group, Site) is not { } store || ((Record.Stores ?? 1) & (1 << store)) != 0;
 }

@@ -118,14 +118,14 @@ public sealed partial class SiloOwnership
 
     private void Propose(MonotonicTime now)
     {
-        if (HasEnded || _outstanding is not null || now - _storeWrittenAt > _timings.StoreFreshness) return;
+        if (HasEnded || _outstanding is not null || now - _stores.WrittenAt > _timings.StoreFreshness) return;
         if (!_hasSession && !MayStart(now)) return;
         var plan = new OwnershipPlan(_nextAttempt + 1, now);
         var isDone = _hasSession
             && (_isEnding || (_isLeaving && (_isLast ? _holders.Values.All(h => h.IsDrained) : _holders.Count == 0)));
         plan.RenewSession(
             _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent, _self.Nonce,
-            isDone, _isLeaving, TakesFormatTwo);
+            isDone, _isLeaving, TakesFormatTwo, _stores.Working);
         if (_hasSession && !isDone)
         {
             CancelHopelessHandOvers(now);
@@ -210,7 +210,7 @@ public sealed partial class SiloOwnership
             if (!plan.HasRoom) return;
             var (record, revision) = _view.Group(group);
             if (_diverged.Contains(group)) continue;
-            if (_holders.ContainsKey(group) || plan.Groups.ContainsKey(group) || IsInDoubt(group) || !record.Has(OwnStore))
+            if (_holders.ContainsKey(group) || plan.Groups.ContainsKey(group) || IsInDoubt(group) || !_stores.CanServe(record))
             {
                 AbandonIfStoreIsLost(plan, group, record, revision);
                 continue;
@@ -225,7 +225,7 @@ public sealed partial class SiloOwnership
 
             // From a dead site nothing can be taken for granted: its store returns only by a join.
             var isSiteChange = record.Holder is { } previous && previous.Site != _self.Site;
-            var taken = isSiteChange ? record.With([OwnStore]) : record;
+            var taken = isSiteChange ? record.With([_stores.MemberFor(record)]) : record;
             plan.ChangeGroup(group, revision, taken with { Epoch = record.Epoch.Next, Holder = _self });
         }
     }
@@ -261,8 +261,17 @@ public sealed partial class SiloOwnership
     /// </summary>
     private void AbandonIfStoreIsLost(OwnershipPlan plan, GroupId group, GroupRecord record, ArbiterRevision revision)
     {
-        if (record.Holder != _self || record.Has(OwnStore) || _holders.ContainsKey(group) || plan.Groups.ContainsKey(group)
-            || IsInDoubt(group) || _storeWrittenAt <= _view.SeenAt(group)) return;
+        if (record.Holder != _self || _holders.ContainsKey(group) || plan.Groups.ContainsKey(group) || IsInDoubt(group)) return;
+        if (_stores.Fails(record))
+        {
+            // The next holder does not wait for this silo's lease, so the epoch must stay closed even if the store answers now (S20).
+            _opened[group] = record.Epoch;
+            // The set stays: other silos of the site may reach that store.
+            plan.ChangeGroup(group, revision, record with { Epoch = record.Epoch.Next, Holder = null });
+            return;
+        }
+
+        if (_stores.WrittenAtFor(record) <= _view.SeenAt(group)) return;
         InSyncMember[] others = [.. record.InSync.Where(m => m.Site != _self.Site)];
         if (others.Length > 0) plan.ChangeGroup(group, revision, record.With(others) with { Epoch = record.Epoch.Next, Holder = null });
     }
@@ -304,20 +313,20 @@ public sealed partial class SiloOwnership
     private TimeSpan Patience(GroupId group, GroupRecord record, MonotonicTime now)
     {
         var home = record.Holder?.Site ?? record.PreferredSite;
-        var rank = LiveSilos(_self.Site, now).OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)
+        var rank = LiveSilos(_self.Site, record, now).OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)
             .TakeWhile(silo => silo != _self.Silo).Count();
         // A group that was never held waits for its preferred site, which is also starting, perhaps a moment later.
-        var isForeign = home != _self.Site && (record.Epoch == default || LiveSilos(home, now).Any());
+        var isForeign = home != _self.Site && (record.Epoch == default || LiveSilos(home, record, now).Any());
         return (rank * _timings.ResendEvery) + (isForeign ? _timings.SiteGrace : TimeSpan.Zero);
     }
 
     private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now) => _view.Sessions
-        .Where(s => s.Site == site && s.Silo != _self.Silo && s.Stays(now, _timings))
+        .Where(s => s.Site == site && s.Silo != _self.Silo && s.Stays(now, _timings) && s.Reaches(_view.Group(group).Record))
         .OrderBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
         .Select(s => new SiloIncarnation(s.Site, s.Silo, s.Record.Nonce)).FirstOrDefault();
 
-    private IEnumerable<string> LiveSilos(SiteId site, MonotonicTime now) =>
-        _view.Sessions.Where(s => s.Site == site && s.IsLive(now, _timings)).Select(s => s.Silo);
+    private IEnumerable<string> LiveSilos(SiteId site, GroupRecord record, MonotonicTime now) =>
+        _view.Sessions.Where(s => s.Site == site && s.IsLive(now, _timings) && s.Reaches(record)).Select(s => s.Silo);
 
     /// <summary>Rendezvous hashing: every silo computes the same order, and one that comes or goes moves only its own share.</summary>
     private static ulong Weight(GroupId group, string silo)

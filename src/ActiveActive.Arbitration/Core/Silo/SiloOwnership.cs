@@ -27,14 +27,13 @@ public sealed partial class SiloOwnership
     private readonly IReadOnlyList<SiteId> _sites;
     private readonly string _sessionKey;
     private readonly OwnershipView _view = new();
+    private readonly OwnStores _stores;
     private readonly Dictionary<GroupId, GroupHolder> _holders = [];
     private readonly Dictionary<GroupId, Epoch> _opened = [];
     private readonly HashSet<GroupId> _diverged = [];
     private readonly List<OwnershipPlan> _doubts = [];
     private readonly List<OwnershipOutput> _output = [];
 
-    private string _storeIncarnation = string.Empty;
-    private MonotonicTime _storeWrittenAt = MonotonicTime.Never;
     private MonotonicTime _probedAt = MonotonicTime.Never;
     private ArbiterRevision _session;
     private bool _hasSession;
@@ -60,6 +59,7 @@ public sealed partial class SiloOwnership
         timings.Validate();
         (_self, _sites, _timings, _limits) = (self, sites, timings, limits ?? AppendLimits.Default);
         _sessionKey = OwnershipKeys.Session(self.Site, self.Silo);
+        _stores = new(self.Site, timings);
     }
 
     /// <summary>Who this is.</summary>
@@ -127,13 +127,17 @@ public sealed partial class SiloOwnership
     /// <param name="incarnation">The store incarnation that accepted it.</param>
     /// <param name="sentAt">When it was sent; older results are stale.</param>
     /// <remarks>A hold ends when its store's incarnation changes, even with no write to notice it: no state could be loaded from that
-    /// store.</remarks>
+    /// store. It also ends when only other stores of the site have answered for long.</remarks>
     public void OnStoreWritten(string incarnation, MonotonicTime sentAt)
     {
-        if (sentAt <= _storeWrittenAt) return;
-        (_storeIncarnation, _storeWrittenAt) = (incarnation, sentAt);
-        foreach (var holder in _holders.Values.Where(h => h.OwnStoreIncarnation != incarnation).ToArray())
-            holder.Close(CloseReason.OwnStoreLost);
+        if (!_stores.OnWritten(incarnation, sentAt)) return;
+        foreach (var holder in _holders.Values)
+        {
+            var store = StoreNumbers.Of(holder.OwnStoreIncarnation);
+            if (store == StoreNumbers.Of(incarnation) ? holder.OwnStoreIncarnation != incarnation : _stores.Fails(store))
+                holder.Close(CloseReason.OwnStoreLost);
+        }
+
         ForgetClosed();
     }
 
@@ -277,14 +281,12 @@ public sealed partial class SiloOwnership
             }
 
             // An epoch is opened once. A lapsed or failed hold continues under a new one: the positions sent under the old are unknown.
-            if (isOurs && !_isEnding && now < _deadline && record.Epoch > _opened.GetValueOrDefault(group) && record.Has(OwnStore))
+            if (isOurs && !_isEnding && now < _deadline && record.Epoch > _opened.GetValueOrDefault(group) && _stores.CanServe(record))
                 Open(group, record, now);
         }
 
         ForgetClosed();
     }
-
-    private InSyncMember OwnStore => new(_self.Site, _storeIncarnation);
 
     private void Open(GroupId group, GroupRecord record, MonotonicTime now)
     {
@@ -356,13 +358,14 @@ public sealed partial class SiloOwnership
     {
         if (HasEnded) return "its session has ended";
         if (now - _view.ListedAt >= 2 * _timings.RenewEvery) return "the arbiter answers too late or not at all";
-        if (now - _storeWrittenAt > _timings.StoreFreshness) return "the store of its site takes no writes";
+        if (now - _stores.WrittenAt > _timings.StoreFreshness) return "the store of its site takes no writes";
         if (!_hasSession) return "the session of its previous run has not ended yet, or its own cannot be recorded";
         if (now >= _deadline) return "its session could not be renewed";
         if (_diverged.Contains(group)) return "the group's log could not be continued or read here";
         if (_view.Find(group) is not { } record) return "no such group is recorded";
-        if (!record.Has(OwnStore))
-            return $"the store of its site, {OwnStore}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
+        if (_stores.Fails(record)) return $"store {StoreNumbers.In(record, _self.Site)} of its site takes no writes";
+        if (!_stores.CanServe(record))
+            return $"the store of its site, {_stores.MemberFor(record)}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
         if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
             return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
         return IsInDoubt(group) ? "a change to it has an unknown outcome" : null;

@@ -16,7 +16,7 @@ internal sealed class MemoryReplicatedData(ReplicatedCalls store, ReplicatedStor
 
     public IShippingTables Shipping { get; } = new MemoryShipping(store);
 
-    public IDigestTable Digests { get; } = new MemoryDigests(store, new(options.ServiceId));
+    public IDigestTable Digests { get; } = new MemoryDigests(store, options.Keys);
 
     public ITombstoneTable Tombstones { get; } = new MemoryTombstones(store);
 

@@ -15,7 +15,8 @@ internal sealed class ReplicatedTables
     /// <summary>Each audit of a silo makes one.</summary>
     public long Reservations { get; set; }
 
-    public MemoryPartition[] Partitions { get; } = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(_ => new MemoryPartition())];
+    public MemoryPartition[] Partitions { get; } =
+        [.. Enumerable.Range(0, ReplicatedKeys.MostPartitions).Select(_ => new MemoryPartition())];
 
     public Dictionary<string, MemoryGrain> Grains { get; } = [];
 

@@ -40,4 +40,7 @@ public enum Register
 {
     Sites,
     Classes,
+
+    /// <summary>Which of a site's stores this is, and what each of them has.</summary>
+    Layout,
 }

@@ -29,7 +29,7 @@ internal sealed class IncarnationAdmission(ReplicatedKeys keys, Incarnations inc
         if (facts.RunId.Length == 0) return "it reports no run_id, so a restart would go unnoticed: use redis-server or Garnet.";
         // Read before the store's own: a partition whose incarnation has changed by its turn was moved by a later admission, and must not
         // go back.
-        var found = await Task.WhenAll(Enumerable.Range(0, ReplicatedKeys.Partitions).Select(partition => AdoptAsync(store, partition)))
+        var found = await Task.WhenAll(Enumerable.Range(0, keys.Count).Select(partition => AdoptAsync(store, partition)))
             .ConfigureAwait(false);
         var flushesFirst = StoreSettingsCheck.Durability(facts) == StoreDurability.PowerLoss;
         var (settled, refusal) = await incarnations.FindAsync(async asked => (string[]?)await store.EvaluateAsync(

@@ -22,7 +22,7 @@ internal sealed class PartitionedStore(
     /// <summary>Whether each partition needs scripts of its own, as on a clustered Redis.</summary>
     private readonly bool _isSplit = redis.IsClustered || !options.ScriptsSpanPartitions;
 
-    private readonly RedisKey[] _writeCounts = [.. Enumerable.Range(0, ReplicatedKeys.Partitions).Select(keys.WriteCounts)];
+    private readonly RedisKey[] _writeCounts = [.. Enumerable.Range(0, keys.Count).Select(keys.WriteCounts)];
 
     public ScriptedStore Redis => redis;
 
@@ -40,7 +40,7 @@ internal sealed class PartitionedStore(
 
     public int BucketPlace { get; } = keys.BucketPlace;
 
-    public PartitionKeys[] Partitions { get; } = [.. Enumerable.Range(0, ReplicatedKeys.Partitions)
+    public PartitionKeys[] Partitions { get; } = [.. Enumerable.Range(0, keys.Count)
         .Select(p => new PartitionKeys(keys.Partition(p), keys.Dirty(p), keys.Grains(p), keys.Graves(p), keys.Parked(p)))];
 
     public static StoreScript Script(string name) => StoreScript.FromResource(typeof(PartitionedStore).Assembly, name);

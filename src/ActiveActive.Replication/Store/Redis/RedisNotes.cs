@@ -10,7 +10,8 @@ internal sealed class RedisNotes(PartitionedStore store) : INoteTables
     private static readonly StoreScript Park = Script("event-park");
     private static readonly StoreScript Unpark = Script("event-unpark");
     private static readonly StoreScript Replayed = Script("conflict-replayed");
-    private static readonly StoreScript Enter = Script("site-register");
+
+    public static StoreScript Enter { get; } = Script("site-register");
 
     public static StoreScript[] Scripts => [Park, Unpark, Replayed, Enter];
 
@@ -53,7 +54,12 @@ internal sealed class RedisNotes(PartitionedStore store) : INoteTables
         Register register, string name, string value, bool isNew, CancellationToken cancellationToken) =>
         (await store.RunAsync(Enter, [KeyOf(register)], [name, value, isNew], cancellationToken).ConfigureAwait(false))![1];
 
-    private RedisKey KeyOf(Register register) => register == Register.Sites ? store.Keys.Sites : store.Keys.Classes;
+    private RedisKey KeyOf(Register register) => register switch
+    {
+        Register.Sites => store.Keys.Sites,
+        Register.Classes => store.Keys.Classes,
+        _ => store.Keys.Layout,
+    };
 
     private RedisKey[] ParkingOf(int partition) => [store.Keys.Partition(partition), store.Keys.Parked(partition)];
 }

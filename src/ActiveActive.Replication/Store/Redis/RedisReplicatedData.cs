@@ -30,8 +30,8 @@ internal sealed class RedisReplicatedData(PartitionedStore store) : IReplicatedD
     public INoteTables Notes { get; } = new RedisNotes(store);
 
     /// <summary>For the reads of a backup, which need neither scripts nor an incarnation.</summary>
-    public static RedisReplicatedData ToRead(ScriptedStore redis, string serviceId) => new(new(
-        redis, new(new(serviceId), Incarnations.None), new(serviceId), new() { ServiceId = serviceId }, TimeProvider.System));
+    public static RedisReplicatedData ToRead(ScriptedStore redis, ReplicatedStoreOptions options) =>
+        new(new(redis, new(options.Keys, Incarnations.None), options.Keys, options, TimeProvider.System));
 
     public Task AuditAsync(CancellationToken cancellationToken) => store.Redis.AuditAsync(store.Admission, cancellationToken);
 
@@ -54,8 +54,9 @@ internal sealed class RedisReplicatedData(PartitionedStore store) : IReplicatedD
             ReplicatedStoreOptions options, Incarnations? incarnations, TimeProvider time, ILogger logger,
             CancellationToken cancellationToken)
         {
-            if (incarnations is null) return ToRead(await OpenAsync([Restoring], new AdmitAny()).ConfigureAwait(false), options.ServiceId);
-            var keys = new ReplicatedKeys(options.ServiceId);
+            if (incarnations is null)
+                return ToRead(await OpenAsync([Restoring, RedisNotes.Enter], new AdmitAny()).ConfigureAwait(false), options);
+            var keys = options.Keys;
             var admission = new IncarnationAdmission(keys, incarnations);
             StoreScript[] all =
             [

@@ -1,0 +1,73 @@
+using System.Globalization;
+using ActiveActive.Store;
+
+namespace ActiveActive.Replication;
+
+/// <summary>What one store has in <see cref="Register.Layout"/>.</summary>
+/// <param name="Name">Its site and number, such as <c>a/1</c>; null until the site has several.</param>
+/// <param name="Partitions">Their number; null for the usual, or in a new store.</param>
+/// <param name="Layout">A copy, at least as new as any under which the store was used.</param>
+/// <param name="Departure">The latest version in which partitions began to leave it. Unlike the copy, no late write takes it back.</param>
+internal sealed record LayoutNotes(string? Name, int? Partitions, StoreLayout? Layout, long Departure)
+{
+    private const string DepartureOf = "departure-";
+
+    public static async Task<LayoutNotes> ReadAsync(IReplicatedData store, CancellationToken cancellationToken = default)
+    {
+        var notes = await store.Notes.ReadAsync(Register.Layout, cancellationToken).ConfigureAwait(false);
+        return new(
+            notes.GetValueOrDefault("name"),
+            int.TryParse(notes.GetValueOrDefault("partitions"), CultureInfo.InvariantCulture, out var partitions) ? partitions : null,
+            notes.TryGetValue("layout", out var layout) ? StoreLayout.Decode(layout) : null,
+            notes.Where(note => note.Key.StartsWith(DepartureOf, StringComparison.Ordinal))
+                .Select(note => long.Parse(note.Value, CultureInfo.InvariantCulture)).DefaultIfEmpty().Max());
+    }
+
+    public static Task<string> WriteAsync(IReplicatedData store, StoreLayout layout) =>
+        store.Notes.RegisterAsync(Register.Layout, "layout", layout.Encode(), isNew: false, default);
+
+    public static Task NoteDepartureAsync(IReplicatedData store, StoreLayout layout) =>
+        store.Notes.RegisterAsync(Register.Layout, $"{DepartureOf}{layout.Moves}", $"{layout.Version}", isNew: true, default);
+
+    /// <returns>The number that holds.</returns>
+    public static async Task<int> NotePartitionsAsync(IReplicatedData store, int partitions) => int.Parse(
+        await store.Notes.RegisterAsync(Register.Layout, "partitions", $"{partitions}", isNew: true, default).ConfigureAwait(false),
+        CultureInfo.InvariantCulture);
+
+    /// <summary>Names a store that has no name yet.</summary>
+    /// <exception cref="StoreException">It is another store than it was given as.</exception>
+    public async Task ClaimAsync(IReplicatedData store, SiteId site, int number)
+    {
+        var name = Name ?? (number > 0 && await HasServedAsync(store).ConfigureAwait(false) ? "0 of a site"
+            : await store.Notes.RegisterAsync(Register.Layout, "name", $"{site}/{number}", isNew: true, default).ConfigureAwait(false));
+        (this with { Name = name }).RequireName(site, number);
+    }
+
+    /// <inheritdoc cref="ClaimAsync" path="/exception"/>
+    public void RequireName(SiteId site, int number)
+    {
+        if (Name is not null && Name != $"{site}/{number}")
+            throw Refusal($"the store that was given as {site}/{number} is store {Name}: check the connection strings.");
+    }
+
+    /// <summary>Checks a silo's settings against store 0.</summary>
+    /// <exception cref="StoreException">They do not fit the data.</exception>
+    public async Task RequireAsync(IReplicatedData store, SiteId site, ReplicatedStoreOptions options)
+    {
+        RequireName(site, 0);
+        var partitions = Partitions ?? Layout?.Partitions.Length
+            ?? (options.Partitions == ReplicatedKeys.Partitions || await HasServedAsync(store).ConfigureAwait(false)
+                // Another silo may have noted them, and begun to serve, since they were read.
+                ? (await ReadAsync(store).ConfigureAwait(false)).Partitions ?? ReplicatedKeys.Partitions
+                : await NotePartitionsAsync(store, options.Partitions).ConfigureAwait(false));
+        if (partitions != options.Partitions)
+            throw Refusal($"the site has {partitions} partitions, for the life of its data: set Replication:Partitions to that.");
+        if (Layout?.Used().Except(options.Shards.Keys).LastOrDefault() is > 0 and var missing)
+            throw Refusal($"the site keeps data in store {missing}: set Store:Shards:{missing}:ConnectionString.");
+    }
+
+    private static async Task<bool> HasServedAsync(IReplicatedData store) =>
+        (await store.Notes.ReadAsync(Register.Sites, default).ConfigureAwait(false)).Count > 0;
+
+    private static StoreException Refusal(string message) => new(CallOutcome.NotApplied, message);
+}
