@@ -31,6 +31,9 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
             try
             {
                 await shard.AuditAsync(cancellationToken);
+                // A store that was emptied would pass for one with the usual number, and its backups would find nothing.
+                if (shard.Number == 0 && runtime.Keys.Count != ReplicatedKeys.Partitions)
+                    await LayoutNotes.NotePartitionsAsync(shard.Data, runtime.Keys.Count);
                 if (audit % AuditsPerSettings == 0) await shard.Data.Session.RereadSettingsAsync(cancellationToken);
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)

@@ -55,7 +55,7 @@ internal sealed record LayoutNotes(string? Name, int? Partitions, StoreLayout? L
     public async Task RequireAsync(IReplicatedData store, SiteId site, ReplicatedStoreOptions options)
     {
         RequireName(site, 0);
-        var partitions = Partitions ?? Layout?.Partitions.Length
+        var partitions = Partitions
             ?? (options.Partitions == ReplicatedKeys.Partitions || await HasServedAsync(store).ConfigureAwait(false)
                 // Another silo may have noted them, and begun to serve, since they were read.
                 ? (await ReadAsync(store).ConfigureAwait(false)).Partitions ?? ReplicatedKeys.Partitions

@@ -43,6 +43,9 @@ internal sealed class ShardLeases
     {
         // Store 0 last: if it was swapped with another, the empty one must not be named first.
         await Task.WhenAll(_store.Shards.Where(shard => shard.Number > 0).Select(UnlessDownAsync)).ConfigureAwait(false);
+        // Before a first layout is made from this silo's settings.
+        var notes = await LayoutNotes.ReadAsync(_store[0].Data).ConfigureAwait(false);
+        await notes.RequireAsync(_store[0].Data, _layout.Site, _store.Options).ConfigureAwait(false);
         await RenewAsync(0).ConfigureAwait(false);
 
         async Task UnlessDownAsync(StoreShard shard)

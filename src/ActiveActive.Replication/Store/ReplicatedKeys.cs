@@ -153,7 +153,7 @@ public sealed record ReplicatedKeys(string ServiceId)
 
     /// <summary>A name that sites agree on only if they have the same number of partitions.</summary>
     internal static string Qualify(string name, int partitions) =>
-        partitions == Partitions ? name : string.Create(CultureInfo.InvariantCulture, $"{name} (Replication:Partitions={partitions})");
+        partitions == Partitions ? name : string.Create(CultureInfo.InvariantCulture, $"{name}.with-{partitions}-partitions");
 
     private int PartitionIn(ulong hash) => (int)(hash % (ulong)Count);
 

@@ -15,7 +15,8 @@ public sealed partial class DoctorPageTests
     {
         var told = string.Concat(
             from folder in (string[])
-                ["Orleans.Core/Checkups", "Orleans.Core/Views", "Gateway/Admin/Doctor", "Gateway/Load", "Abstractions/Diagnostics"]
+                ["Orleans.Core/Checkups", "Orleans.Core/Shards", "Orleans.Core/Views", "Gateway/Admin/Doctor", "Gateway/Load",
+                    "Abstractions/Diagnostics"]
             from file in Directory.GetFiles(Path.Combine(Repository.Root, "src", $"ActiveActive.{folder}"))
             select File.ReadAllText(file));
         // These stand for kinds that processes name themselves.

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Tests.Shards;
 
-/// <summary>G10: a silo that has missed a move acknowledges only what the new store has.</summary>
-public sealed class StalledSiloTests
+/// <summary>G10: a silo uses no store by a layout that is outdated, or does not fit the data.</summary>
+public sealed class ShardLeaseTests
 {
     private readonly MemoryStore[] _stores = [new(), new()];
     private readonly VolatileArbiter _arbiter = new();
@@ -42,10 +42,25 @@ public sealed class StalledSiloTests
         Assert.Equal([state], arrived.Delta.ToArray());
     }
 
-    private Task<ReplicatedStore> ConnectAsync() => ReplicatedStore.ConnectAsync(
+    [Fact]
+    public async Task Silo_WithMorePartitionsThanItsData_IsRefusedAndLaysNothingOut()
+    {
+        await using var earlier = await ReplicatedStore.ConnectAsync(
+            new() { ServiceId = "test", Connection = new() { Provider = _stores[0] } }, () => "i", TimeProvider.System,
+            NullLogger.Instance);
+        await earlier.Data.Notes.RegisterAsync(Register.Sites, "a", "{}", isNew: true, default);
+
+        var refusal = await Assert.ThrowsAsync<StoreException>(() => ConnectAsync(partitions: 128));
+
+        Assert.Contains("has 64 partitions", refusal.Message, StringComparison.Ordinal);
+        Assert.Null(await new LayoutRecord(_arbiter, SiteId.Parse("a")).ReadAsync());
+    }
+
+    private Task<ReplicatedStore> ConnectAsync(int partitions = 64) => ReplicatedStore.ConnectAsync(
         new()
         {
             ServiceId = "test", Connection = new() { Provider = _stores[0] }, Shards = { [1] = new() { Provider = _stores[1] } },
+            Partitions = partitions,
             Layout = new(SiteId.Parse("a"), 1, new LayoutRecord(_arbiter, SiteId.Parse("a")), TimeProvider.System),
         },
         () => $"{Guid.NewGuid():n}", TimeProvider.System, NullLogger.Instance);
