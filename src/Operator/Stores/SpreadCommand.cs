@@ -58,7 +58,9 @@ internal sealed class SpreadCommand(CommonOptions common, Func<ParseResult, Owne
         for (string? told = null, silence = null; !Spreading.IsDone(layout);)
         {
             if ((silence ?? ProgressOf(layout)) is var progress && progress != told) screen.Line(told = progress);
-            await Task.Delay(LookEvery, TimeProvider.System, stop).ConfigureAwait(false);
+            await Task.Delay(LookEvery, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stop.IsCancellationRequested)
+                throw new OutcomeUnknownException("interrupted. The silos go on: 'operator spread' without --over shows how far they are.");
             try
             {
                 (layout, silence) = (await record.ReadAsync().ConfigureAwait(false) ?? layout, null);
