@@ -59,6 +59,14 @@ internal sealed class SiteStore(string connection, string serviceId)
         return !isUsed && !await strong.IsUsedAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Keeps silos out until that restore is finished.</summary>
+    public async Task CloseAsync(string restore, CancellationToken cancellationToken)
+    {
+        var data = await InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = data.Session;
+        await data.SetRestoringAsync(restore, cancellationToken).ConfigureAwait(false);
+    }
+
     public Task<ReplicatedRestore> BeginRestoreAsync(string restore, TimeProvider time, CancellationToken cancellationToken) =>
         ReplicatedRestore.BeginAsync(
             Replicated, restore, () => RandomNumberGenerator.GetHexString(16, lowercase: true), time, NullLogger.Instance,

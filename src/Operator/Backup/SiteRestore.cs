@@ -14,6 +14,9 @@ namespace ActiveActive.Operator.Backup;
 internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, IArbiter? arbiter, TimeProvider time)
 {
     private const int StatesAtOnce = 64;
+
+    /// <summary>A note that has the same value in all stores of one restore, however often that is run.</summary>
+    private const string Bond = "restore";
     private long _count;
 
     /// <summary>Its progress.</summary>
@@ -51,6 +54,11 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
 
         await Task.WhenAll(waiting).ConfigureAwait(false);
         if (strong is not null) await strong.FinishAsync([.. stores.Select(s => s.Site)], cancellationToken).ConfigureAwait(false);
+        var bond = $"{Guid.NewGuid():N}";
+        foreach (var number in own.Used)
+            bond = await own[number].UseAsync(
+                data => data.Notes.RegisterAsync(Register.Layout, Bond, bond, isNew: number == 0, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
         // Store 0 last: it keeps the silos out.
         foreach (var number in own.Used.Reverse()) await replicated.All[number].FinishAsync(cancellationToken).ConfigureAwait(false);
         return _count;
@@ -63,6 +71,7 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         if (backup.ServiceId != own.ServiceId)
             throw new UsageException($"it is a backup of service '{backup.ServiceId}', not of '{own.ServiceId}': see --service-id.");
         if (!ReplicatedKeys.IsCount(own.Partitions)) throw new BackupException($"its {own.Partitions} partitions need a later release.");
+        await CloseAgainAsync(own, backup.Id, cancellationToken).ConfigureAwait(false);
         foreach (var set in stores)
             foreach (var number in set.Connections.Keys)
                 await RequireEmptyAsync(set.Site, set[number], set.Site == site ? backup.Id : null, cancellationToken)
@@ -75,6 +84,20 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         var laidOut = await own.LayOutAsync(arbiter, backup.Groups, cancellationToken).ConfigureAwait(false);
         return laidOut.Partitions == own.Partitions ? laidOut.RequireAtRest() : throw new ConflictException(
             $"site {site} is laid out for {laidOut.Partitions} partitions, not {own.Partitions}: empty its stores and the arbiter.");
+    }
+
+    /// <summary>An earlier run may have opened some stores. No silo has used them as long as store 0 is closed.</summary>
+    private static async Task CloseAgainAsync(StoreSet own, string backup, CancellationToken cancellationToken)
+    {
+        var (_, restoring) = await own[0].UseAsync(data => data.ReadUseAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        if (restoring != backup || await BondOfAsync(0).ConfigureAwait(false) is not { } bond) return;
+        foreach (var number in own.Connections.Keys)
+            if (await BondOfAsync(number).ConfigureAwait(false) == bond)
+                await own[number].CloseAsync(backup, cancellationToken).ConfigureAwait(false);
+
+        async Task<string?> BondOfAsync(int number) => (await own[number].UseAsync(
+            data => data.Notes.ReadAsync(Register.Layout, cancellationToken), cancellationToken).ConfigureAwait(false))
+            .GetValueOrDefault(Bond);
     }
 
     /// <summary>Existing data would be merged with the backup, or lost.</summary>

@@ -42,8 +42,8 @@ public sealed class StoredGroupLogs : IGroupLogs, IAsyncDisposable
         var log = await ReadAsync(_stores.Layout?.Groups[group.Value] ?? 0, group, cancellationToken).ConfigureAwait(false);
         // The new store of a group that is moving may have nothing yet.
         if (_stores.Layout?.Move is { Phase: MovePhase.Rejoining } move && move.Numbers.Contains(group.Value)
-            && await ReadAsync(move.From, group, cancellationToken).ConfigureAwait(false) is { } old && old.Last > (log?.Last ?? -1)) log =
-                old;
+            && await ReadAsync(move.From, group, cancellationToken).ConfigureAwait(false) is { } old && old.Last > (log?.Last ?? -1))
+            log = old;
         return log is null ? ("", default) : (log.Life, log.Epoch);
     }
 

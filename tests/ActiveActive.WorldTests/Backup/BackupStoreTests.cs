@@ -107,6 +107,29 @@ public sealed class BackupStoreTests : IAsyncLifetime
         await Assert.ThrowsAsync<ConflictException>(() => RestoreAsync(_garnet, fresh));
     }
 
+    [Fact]
+    public async Task Restore_InterruptedBetweenOpeningTwoStores_CanBeMadeAgain()
+    {
+        if (_redis.Missing is not null) Assert.Skip(_redis.Missing);
+        await BackUpAFewAsync();
+        await _redis.RenewAsync();
+        var fresh = new VolatileArbiter();
+        StoreSet stores = new(A, new Dictionary<int, string> { [0] = _redis.ConnectionString, [1] = _garnet.ConnectionString }, Service);
+        var count = await RestoreBothAsync();
+        var backup = await BackupFile.ReadAsync(FileName, (header, _, _) => Task.FromResult(header.Id), Cancelled);
+        await stores[0].CloseAsync(backup, Cancelled);
+
+        Assert.Equal(count, await RestoreBothAsync());
+
+        // Store 1 may have been used since, so it is no part of a restore that began later.
+        await _redis.RenewAsync();
+        await Assert.ThrowsAsync<OperationCanceledException>(() => RestoreAsync(_redis, new VolatileArbiter(), most: 1));
+        Assert.Contains("not empty", (await Assert.ThrowsAsync<ConflictException>(RestoreBothAsync)).Message, StringComparison.Ordinal);
+
+        Task<long> RestoreBothAsync() => BackupFile.ReadAsync(FileName, (header, _, records) =>
+            new SiteRestore(A, [stores], fresh, TimeProvider.System).RunAsync(header, records(Cancelled), Cancelled), Cancelled);
+    }
+
     /// <summary>Backs up a store with a little of each kind of state.</summary>
     private async Task BackUpAFewAsync()
     {
