@@ -31,6 +31,8 @@ MUTANTS = [
            "!Covers(route)", "!MUTANT && CODE"),
     Mutant("G10-drops-the-outbox", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Shards/ArrivingGrains.cs",
            "grain.Delta.IsEmpty", "MUTANT || CODE"),
+    Mutant("G10-copies-for-an-earlier-move", "Copy_ThatStalledUntilALaterMove", f"{REPLICATED}/Shards/ArrivingGrains.cs",
+           "Arrival != route.Arrival", "CODE && !MUTANT"),
     Mutant("S14-ignores-the-lease", "Lease_HasRunOutUnnoticed", f"{STRONG}/Placement/ActivationLease.cs",
            "engine.Serves(held);", "(MUTANT || engine.Serves(held));"),
     Mutant("S15-ignores-the-etag", "Provider_WritersInBothSitesWithOneETag", f"{STRONG}/Storage/HeldRecords.cs",
@@ -59,6 +61,10 @@ MUTANTS = [
            "facet.ParticipantIfAny is { IsInDoubt: true }", "!MUTANT && CODE"),
     Mutant("S19-commits-twice", "Handler_WithTransactions", f"{STRONG}/Outbox/CommitScope.cs",
            "IsHandler && _hasWritten", "!MUTANT && CODE"),
+    Mutant("S20-opens-a-released-epoch", "Group_WhoseReleaseIsOnItsWay", f"{STRONG}/Core/Silo/SiloOwnership.Proposals.cs",
+           "_opened[group] = record.Epoch;", "if (!MUTANT) CODE"),
+    Mutant("S20-backs-up-two-moments", "Backup_OfStoresThatAreNeverStill", f"{STRONG}/Backup/StrongBackup.cs",
+           "log.First.EndsAs(log.Second)", "MUTANT || CODE"),
     Mutant("V1-trusts-a-store-out-of-sync", "Staleness_WhileTheSitesAreCut", f"{SILO}/Views/ViewedStrongStates.cs",
            "lives.Contains((head.Group, head.Life))", "MUTANT || CODE"),
     Mutant("V1-ignores-a-silent-site", "Staleness_WhileTheSitesAreCut", f"{SILO}/Views/ViewedReplicatedStates.cs",
@@ -106,12 +112,12 @@ def hunt(clone: Path, chosen: list[Mutant]) -> int:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("prefix", nargs="?", default="", help="only the mutants whose names begin so, e.g. S18")
+    parser.add_argument("prefix", nargs="*", default=[""], help="only the mutants whose names begin so, e.g. S18")
     parser.add_argument("--check", action="store_true", help="only see that each still fits the code")
     arguments = parser.parse_args()
-    chosen = [mutant for mutant in MUTANTS if mutant.name.startswith(arguments.prefix)]
+    chosen = [mutant for mutant in MUTANTS if mutant.name.startswith(tuple(arguments.prefix))]
     if not chosen:
-        parser.error(f"no mutant's name begins with '{arguments.prefix}'")
+        parser.error(f"no mutant's name begins with {' or '.join(arguments.prefix)}")
     for mutant in [*chosen, IMPATIENCE]:
         mutated(ROOT, mutant)
     if not arguments.check:

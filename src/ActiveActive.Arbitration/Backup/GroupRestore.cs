@@ -26,6 +26,9 @@ internal sealed class GroupRestore(IStrongStore store, GroupId group, StoreHolde
     /// <summary>The copy that is not yet installed.</summary>
     private string? _copy;
 
+    /// <summary>Why the store may refuse, and what to do then.</summary>
+    public string Advice { get; init; } = "it restarted, or holds unrelated strong state. Empty it, and start the restore again.";
+
     public bool IsFormatTwo => _readings > 0;
 
     private ICellStore Cells => store as ICellStore ?? throw new BackupException(
@@ -144,8 +147,6 @@ internal sealed class GroupRestore(IStrongStore store, GroupId group, StoreHolde
         return reply.Status == LogStatus.Accepted ? reply : throw Refused($"{request.Kind} ({reply.Status})");
     }
 
-    private StoreException Refused(string what) => new(
-        CallOutcome.NotApplied,
-        $"the store refused {what} of group {group.Value}: it restarted, or holds unrelated strong state. Empty it, and start the restore "
-        + "again.");
+    private StoreException Refused(string what) =>
+        new(CallOutcome.NotApplied, $"the store refused {what} of group {group.Value}: {Advice}");
 }

@@ -15,6 +15,9 @@ internal sealed class GroupTransfer(
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A copy that takes longer goes on, and is reported as what the spreading waits for.</summary>
+    private static readonly TimeSpan UsualCopy = TimeSpan.FromSeconds(30);
+
     /// <summary>The move in which a group's old copy was dropped. When another group has failed, this one need not come again.</summary>
     private readonly ConcurrentDictionary<GroupId, long> _dropped = new();
 
@@ -38,7 +41,7 @@ internal sealed class GroupTransfer(
     private async Task MoveAsync(StoreLayout step, GroupId group, SiteId home, CancellationToken cancellationToken)
     {
         var (move, grain) = (step.Move!, grains.GetGrain<IStrongGroupGrain>(group.Value));
-        for (var isDropped = _dropped.GetValueOrDefault(group) == step.Moves; SiteLayout.IsSameStep(step, layout.Current);
+        for (var began = time.GetTimestamp(); SiteLayout.IsSameStep(step, layout.Current);
             await Task.Delay(LookEvery, time, cancellationToken).ConfigureAwait(false))
         {
             var record = await ReadAsync(group, cancellationToken).ConfigureAwait(false);
@@ -47,8 +50,11 @@ internal sealed class GroupTransfer(
             {
                 var other = record.InSync.FirstOrDefault(member => member.Site != layout.Site) ?? throw NoOtherSite();
                 if (isHere) await grain.HandOverAsync(other.Site).ConfigureAwait(false);
+                else if (time.GetElapsedTime(began) > UsualCopy)
+                    throw new SiteUnavailableException(
+                        $"site {other.Site} has not copied group {group} to store {move.To} yet: the group is large, or either is down.");
             }
-            else if (isDropped)
+            else if (_dropped.GetValueOrDefault(group) == step.Moves)
             {
                 if (!isHere || home == layout.Site || StoreNumbers.In(record, home) is null) return;
                 await grain.HandOverAsync(home).ConfigureAwait(false);
@@ -56,7 +62,7 @@ internal sealed class GroupTransfer(
             else if (isHere)
             {
                 await DropAsync(group, stores[move.From], record.Epoch, cancellationToken).ConfigureAwait(false);
-                (isDropped, _dropped[group]) = (true, step.Moves);
+                _dropped[group] = step.Moves;
             }
             else if (record.Holder is { } holder)
             {
@@ -72,7 +78,10 @@ internal sealed class GroupTransfer(
     private async Task DropAsync(GroupId group, DurableStrongStore old, Epoch epoch, CancellationToken cancellationToken)
     {
         var holder = new StoreHolder(await old.IncarnationAsync(cancellationToken).ConfigureAwait(false), epoch, "moved");
-        var empty = new GroupRestore(old, group, holder, 2 * time.GetUtcNow().ToUnixTimeMilliseconds());
+        var empty = new GroupRestore(old, group, holder, 2 * time.GetUtcNow().ToUnixTimeMilliseconds())
+        {
+            Advice = "it restarted, or the group changed hands, while the old copy was deleted. That is tried again.",
+        };
         await empty.WriteAsync([StrongRecords.Beginning(group.Value, 0)], cancellationToken).ConfigureAwait(false);
         await empty.FinishAsync(cancellationToken).ConfigureAwait(false);
     }

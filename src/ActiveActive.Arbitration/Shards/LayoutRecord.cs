@@ -1,5 +1,6 @@
 using System.Text;
 using ActiveActive.Protocol.Arbiter;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
@@ -16,6 +17,13 @@ internal sealed class LayoutRecord(IArbiter arbiter, SiteId site) : ILayoutRecor
     private string PauseKey => Prefix + "pause";
 
     public async Task<StoreLayout?> ReadAsync() => LayoutIn(await ReadAsync(Key).ConfigureAwait(false));
+
+    public async Task<int> CountGroupsAsync()
+    {
+        var listed = await arbiter.ListAsync(OwnershipKeys.Groups, CancellationToken.None).ConfigureAwait(false);
+        return listed.IsAvailable ? listed.Entries.Count(entry => OwnershipKeys.TryParseGroup(entry.Key, out _))
+            : throw Silent(CallOutcome.NotApplied, listed.Reason);
+    }
 
     public async Task<StoreLayout?> ChangeAsync(Func<StoreLayout?, StoreLayout?> change)
     {

@@ -27,6 +27,23 @@ public abstract partial class ReplicatedStoreConformance : ReplicatedStoreTests
     }
 
     [Fact]
+    public async Task Store_WithTheMostPartitions_KeepsTheirNumberAndTheLastOne()
+    {
+        await using var store = await ConnectAsync(options => options.Partitions = ReplicatedKeys.MostPartitions);
+        var last = store.Keys.Count - 1;
+        var name = Enumerable.Range(0, 100_000).Select(n => $"cart/{n}").First(each => store.Keys.PartitionFor(each) == last);
+        var grain = store.Keys.Grain(name, "state").ToString();
+
+        await LayoutNotes.NotePartitionsAsync(store.Data, store.Keys.Count);
+        await store.WriteAsync(last, Write(store, grain, 0, "state", 1, new PendingDelta(Bytes("delta"), 0, 1, 0)));
+
+        Assert.Equal(store.Keys.Count, await LayoutNotes.NotePartitionsAsync(store.Data, ReplicatedKeys.Partitions));
+        Assert.Empty(await store.ReadClassNotesAsync(default));
+        Assert.Equal([grain], await store.ListGrainsAsync(last, "", 10));
+        Assert.Equal("state", Text((await store.ReadAsync(grain)).State));
+    }
+
+    [Fact]
     public async Task Read_NeverWritten_IsNone()
     {
         await using var store = await ConnectAsync();

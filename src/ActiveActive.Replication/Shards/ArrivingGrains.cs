@@ -19,9 +19,8 @@ internal sealed class ArrivingGrains(ConnectedStore store)
         if (route.Phase != MovePhase.Filling) return;
         try
         {
-            var to = store[route.Store];
-            while (!IsThere(await LookAsync(to, grain).ConfigureAwait(false)))
-                if (await CopyAsync(partition, store[route.From], to, grain).ConfigureAwait(false)) return;
+            while (!IsThere(await LookAsync(store[route.Store], grain).ConfigureAwait(false)))
+                if (await CopyAsync(partition, route, grain).ConfigureAwait(false)) return;
         }
         catch (StoreException error) when (error.Outcome != CallOutcome.NotApplied)
         {
@@ -61,11 +60,14 @@ internal sealed class ArrivingGrains(ConnectedStore store)
 
     /// <summary>Makes the next write of a copy.</summary>
     /// <returns>Whether nothing is left to do.</returns>
-    private async Task<bool> CopyAsync(int partition, StoreShard from, StoreShard to, string key)
+    private async Task<bool> CopyAsync(int partition, PartitionRoute route, string key)
     {
+        var (from, to) = (store[route.From], store[route.Store]);
         // In this order. A grain that is copied by somebody else and collected meanwhile raises the first, so that it cannot come back.
         var incarnation = to.Incarnation.Value;
         var (retired, _) = await to.Data.Tombstones.ReadVersionAsync(partition, default).ConfigureAwait(false);
+        // So does a later move to this store, during which the old one still takes writes that an early copy would hide (G10).
+        if ((await store.Leases!.ConfirmAsync(partition).ConfigureAwait(false)).Arrival != route.Arrival) return true;
         if (await LookAsync(to, key).ConfigureAwait(false) is not { } found || IsThere(found)) return true;
         var grain = await ReadAsync(from, partition, key).ConfigureAwait(false);
         if (grain.Version == 0 && found.Version == 0) return true;

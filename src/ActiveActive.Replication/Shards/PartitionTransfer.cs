@@ -60,6 +60,8 @@ internal sealed class PartitionTransfer(ConnectedStore store, SiteLayout layout,
 
     public async Task ClearAsync(CancellationToken cancellationToken)
     {
+        // An arbiter that has lost the layout gets the stores' copy, which must not point at what is deleted here (G10).
+        await store.Leases!.RenewAsync(_to.Number).ConfigureAwait(false);
         foreach (var partition in _move.Numbers) await ClearAsync(_from, partition, cancellationToken).ConfigureAwait(false);
     }
 
@@ -74,6 +76,7 @@ internal sealed class PartitionTransfer(ConnectedStore store, SiteLayout layout,
 
     private async Task FillAsync(int partition, string incarnation, CancellationToken cancellationToken)
     {
+        Require(SiteLayout.IsSameStep(step, layout.Current));
         // Again, in case the new store has lost them.
         await CopyLivesAsync(partition, cancellationToken).ConfigureAwait(false);
         var grains = new Dictionary<UInt128, long>();

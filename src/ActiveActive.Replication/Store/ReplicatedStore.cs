@@ -139,13 +139,6 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     /// <inheritdoc cref="StoreShard.AuditAsync"/>
     internal Task AuditAsync(CancellationToken cancellationToken) => _store[0].AuditAsync(cancellationToken);
 
-    /// <inheritdoc cref="IStoreSession.RereadSettingsAsync"/>
-    internal Task RereadSettingsAsync(CancellationToken cancellationToken) => Data.Session.RereadSettingsAsync(cancellationToken);
-
-    /// <inheritdoc cref="StoreShard.CondemnAsync"/>
-    internal Task CondemnAsync(string incarnation, string evidence, CancellationToken cancellationToken) =>
-        _store[0].CondemnAsync(incarnation, evidence, cancellationToken);
-
     /// <summary>Reads a grain; <see cref="GrainRecord.None"/> when it does not exist.</summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken = default) =>

@@ -62,9 +62,14 @@ internal sealed class SiteLayout
     }
 
     /// <summary>Gives the arbiter the known one, or else a first one, unless it has that or a newer one.</summary>
-    public async Task RecordAsync(StoreLayout first) =>
+    public async Task RecordAsync(StoreLayout first)
+    {
+        // One silo's wrong setting would otherwise keep all others from starting.
+        if (_known is null && await _record.CountGroupsAsync().ConfigureAwait(false) is > 0 and var groups && groups != Groups)
+            throw new StoreException(CallOutcome.NotApplied, $"the arbiter has {groups} groups, not {Groups}: set Strong:Groups to that.");
         Take(await _record.ChangeAsync(found => (_known ?? first) is var own && found?.Version >= own.Version ? null : own)
             .ConfigureAwait(false));
+    }
 
     /// <param name="change">Returns null to change nothing. It runs again if somebody else was faster.</param>
     public async Task ChangeAsync(Func<StoreLayout, StoreLayout?> change)
@@ -84,6 +89,9 @@ internal interface ILayoutRecord
 {
     /// <returns>Null if there is none.</returns>
     Task<StoreLayout?> ReadAsync();
+
+    /// <summary>The groups of strong state that have been created.</summary>
+    Task<int> CountGroupsAsync();
 
     /// <summary>Replaces it atomically with what is made of it, unless that is null.</summary>
     /// <returns>The one that is recorded then.</returns>

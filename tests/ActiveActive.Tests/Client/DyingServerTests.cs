@@ -49,6 +49,16 @@ public sealed class DyingServerTests
         Assert.Equal(RecordedOutcome.Unknown, reply.Outcome);
     });
 
+    [Fact]
+    public async Task RecordedClient_ConnectionResetAsItOpens_SaysUnknown()
+    {
+        using var http = new HttpClient(new ResetAtOnce());
+
+        var reply = await GatewayCall.Get("x").SendAsync(http, "http://127.0.0.1/", LastResort.Limit, Cancellation);
+
+        Assert.Equal(RecordedOutcome.Unknown, reply.Outcome);
+    }
+
     private static async Task CallAsync(Func<Uri, Task> call)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -65,5 +75,12 @@ public sealed class DyingServerTests
         {
             // Unread bytes would turn the close into a reset.
         }
+    }
+
+    /// <summary>As .NET's own handler fails then: it does not wrap the error.</summary>
+    private sealed class ResetAtOnce : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            throw new SocketException((int)SocketError.NotConnected);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
 using System.Security.Cryptography;
+using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Store;
 using ActiveActive.Tests.Formats;
@@ -9,7 +10,7 @@ using static ActiveActive.Tests.Formats.Capture;
 
 namespace ActiveActive.Tests.Fuzzing;
 
-/// <summary>The decoders of state classes and of backups.</summary>
+/// <summary>The decoders of state classes, layouts and backups.</summary>
 internal static class StoreTargets
 {
     private const int FirstBlock = 12;
@@ -32,6 +33,8 @@ internal static class StoreTargets
         {
             Seal = WithChecksums, SpareBytes = BackupFormat.MaxBlockBytes + (64 << 10),
         },
+        FuzzTarget.Record("store-layout", SamplesOf("store-layout"), b => StoreLayout.Decode(Encoding.UTF8.GetString(b)),
+            layout => Encoding.UTF8.GetBytes(layout.Encode()), typeof(StoreException)),
         Block("backup-header", 0),
         Block("backup-records", 1),
         Block("backup-summary", 2),

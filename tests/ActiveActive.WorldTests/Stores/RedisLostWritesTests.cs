@@ -84,7 +84,7 @@ public sealed class RedisLostWritesTests() : ReplicatedStoreTests(new RedisProce
         await using var store = await ConnectAsync();
         var first = store.Incarnation.Value;
         await Redis.RememberAsync();
-        await using (var other = await ConnectAsync()) await other.CondemnAsync(first, "a test says so", default);
+        await using (var other = await ConnectAsync()) await other.Stores[0].CondemnAsync(first, "a test says so", default);
         await WriteAsync(store, "refused");
         var second = store.Incarnation.Value;
         await Redis.GoBackAsync();
