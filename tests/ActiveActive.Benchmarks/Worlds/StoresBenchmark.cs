@@ -4,20 +4,27 @@ using ActiveActive.Benchmarks.Method;
 namespace ActiveActive.Benchmarks.Worlds;
 
 /// <summary>
-/// Writes through the gateway of two worlds that take turns, one on Redis and one on PostgreSQL. Processor time is that of a world's two
-/// stores alone, until they have shipped and trimmed what was written.
+/// Writes through the gateway of two worlds that take turns, one of them with one Redis a site. Processor time is that of each site's
+/// busiest store alone, until it has shipped and trimmed what was written.
 /// </summary>
 internal static class StoresBenchmark
 {
     /// <summary>Entries of strong state are trimmed two to three seconds after their commit.</summary>
     private static readonly TimeSpan Trimming = TimeSpan.FromSeconds(3.2);
 
-    public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress)
+    public static Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress) =>
+        CompareAsync("PostgreSQL / Redis", ["--store", "postgres"], options, progress);
+
+    public static Task<IReadOnlyList<Comparison>> ShardsAsync(BenchmarkOptions options, Action<string> progress) =>
+        CompareAsync("two stores / one", ["--stores", "2"], options, progress);
+
+    private static async Task<IReadOnlyList<Comparison>> CompareAsync(
+        string name, string[] launch, BenchmarkOptions options, Action<string> progress)
     {
         progress("starts two worlds");
         using var redis = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1");
-        using var postgres = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1", "--store", "postgres");
-        using HttpClient toRedis = redis.NewCaller(), toPostgres = postgres.NewCaller();
+        using var other = await BenchmarkWorld.StartAsync("services", options.SiloSettings, ["--silos", "1", .. launch]);
+        using HttpClient toRedis = redis.NewCaller(), toOther = other.NewCaller();
         var run = new PairedRun(new SliceRunner(options.Callers, options.Slice, []), options.Pairs, options.Seed)
         {
             WarmUp = TimeSpan.FromSeconds(20),
@@ -28,8 +35,7 @@ internal static class StoresBenchmark
             var (before, after) = (new List<double>(), new List<double>());
             var compared = await run.RunAsync(
                 await WritesAsync(kind, redis, toRedis, before),
-                [new($"{kind}, PostgreSQL / Redis, {options.Callers} callers", await WritesAsync(kind, postgres, toPostgres, after), 0.8,
-                    1)],
+                [new($"{kind}, {name}, {options.Callers} callers", await WritesAsync(kind, other, toOther, after), 0.8, 1)],
                 progress);
             double[] baseline = [.. before.TakeLast(2 * options.Pairs).Chunk(2).Select(both => Math.Sqrt(both[0] * both[1]))];
             double[] ratios = [.. after.TakeLast(options.Pairs).Zip(baseline, (here, there) => here / there)];
@@ -53,10 +59,10 @@ internal static class StoresBenchmark
     /// <summary>Adds the stores' microseconds per write to a list after each slice.</summary>
     private static async Task<Variant> WritesAsync(string kind, BenchmarkWorld world, HttpClient http, List<double> costs)
     {
-        var (writes, count, began) = (await WritesAsync(kind, world, http), 0, 0.0);
-        return new($"{kind} on {world.Stores[0].Kind}", WriteAsync, DrainAsync, () => (count, began) = (0, Spent()));
+        var (writes, count, began) = (await WritesAsync(kind, world, http), 0, Spent());
+        return new($"{kind} on {world.Stores.Count} {world.Stores[0].Kind}", WriteAsync, DrainAsync, () => (count, began) = (0, Spent()));
 
-        double Spent() => world.Stores.Sum(store => MicrosecondsOf($"{store.Pid}"));
+        Dictionary<string, double> Spent() => world.Stores.ToDictionary(store => store.Name, store => MicrosecondsOf($"{store.Pid}"));
 
         Task WriteAsync()
         {
@@ -67,7 +73,8 @@ internal static class StoresBenchmark
         async Task DrainAsync()
         {
             await (kind == "strong" ? Task.Delay(Trimming) : world.ExchangedAsync());
-            costs.Add((Spent() - began) / count);
+            var spent = Spent();
+            costs.Add(world.Stores.GroupBy(s => s.Site, s => spent[s.Name] - began[s.Name]).Sum(site => site.Max()) / count);
         }
     }
 
