@@ -25,6 +25,8 @@ class Mutant(NamedTuple):
 
 
 MUTANTS = [
+    Mutant("G3-forgets-the-other-site", "Store_EmptiedUnderRunningSilos", f"{REPLICATED}/Sites/SiteRegistry.cs",
+           "Concat(forgotten)", "Concat(MUTANT ? [] : forgotten)"),
     Mutant("G10-trusts-a-late-write", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Store/GrainCommits.cs",
            "copy.Version >= commit.Version", "MUTANT || CODE"),
     Mutant("G10-outlives-its-lease", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Shards/ShardLeases.cs",

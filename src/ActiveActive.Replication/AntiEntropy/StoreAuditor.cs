@@ -21,6 +21,7 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
     private readonly int[] _partitions = [.. Enumerable.Range(0, runtime.Keys.Count)];
+    private string _notedUnder = shard.Incarnation.Value;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -31,9 +32,7 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
             try
             {
                 await shard.AuditAsync(cancellationToken);
-                // A store that was emptied would pass for one with the usual number, and its backups would find nothing.
-                if (shard.Number == 0 && runtime.Keys.Count != ReplicatedKeys.Partitions)
-                    await LayoutNotes.NotePartitionsAsync(shard.Data, runtime.Keys.Count);
+                if (shard.Number == 0) await KeepNotesAsync(cancellationToken);
                 if (audit % AuditsPerSettings == 0) await shard.Data.Session.RereadSettingsAsync(cancellationToken);
             }
             catch (Exception error) when (!cancellationToken.IsCancellationRequested)
@@ -63,6 +62,18 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
         {
             LogNotAudited(logger, error.Message);
         }
+    }
+
+    /// <summary>Gives a new incarnation what silos note as they start. No comparison with another site brings that back.</summary>
+    private async Task KeepNotesAsync(CancellationToken cancellationToken)
+    {
+        var incarnation = shard.Incarnation.Value;
+        if (incarnation == _notedUnder) return;
+        if (runtime.Keys.Count != ReplicatedKeys.Partitions) await LayoutNotes.NotePartitionsAsync(shard.Data, runtime.Keys.Count);
+        await runtime.Formats.NoteAgainAsync(cancellationToken);
+        // Last: a store with sites and without the other notes is one of an earlier release.
+        await runtime.Sites.RegisterConfiguredAsync(runtime.Silo.ToString(), cancellationToken);
+        _notedUnder = incarnation;
     }
 
     /// <summary>

@@ -77,6 +77,15 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
         if (_isSettled) _asked.SetResult();
     }
 
+    /// <summary>For a store that may have lost its notes.</summary>
+    /// <exception cref="ActiveActiveException">The store did not answer.</exception>
+    public async Task NoteAgainAsync(CancellationToken cancellationToken)
+    {
+        if (_isNew) await runtime.Store.NoteClassAsync(NewNote, "yes", cancellationToken);
+        if (_isSettled && _format == ClassFormat.Two)
+            await runtime.Store.NoteClassAsync(FormatNote, $"{(int)ClassFormat.Two}", cancellationToken);
+    }
+
     /// <summary>Asks until all agree.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {

@@ -16,7 +16,8 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task RegisterConfiguredAsync(string silo, CancellationToken cancellationToken)
     {
-        foreach (var site in runtime.Peers.Prepend(runtime.Site))
+        // This one last: a backup would take a list of only it for that of a site without peers.
+        foreach (var site in runtime.Peers.Append(runtime.Site))
         {
             var kept = await runtime.Store.RegisterSiteAsync(
                 new RegisteredSite(site, true, runtime.Time.GetUtcNow(), silo, Configured), isNew: true, cancellationToken);
@@ -29,10 +30,14 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     public Task<IReadOnlyList<RegisteredSite>> ListAsync(CancellationToken cancellationToken = default) =>
         runtime.Store.ReadSitesAsync(cancellationToken);
 
-    /// <summary>The other registered sites.</summary>
+    /// <summary>The other registered sites. A store that has lost its record of a configured one has not removed it (G3).</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
-    public async Task<IReadOnlyList<SiteId>> OthersAsync(CancellationToken cancellationToken = default) =>
-        [.. (await ListAsync(cancellationToken)).Where(s => s.IsRegistered && s.Site != runtime.Site).Select(s => s.Site)];
+    public async Task<IReadOnlyList<SiteId>> OthersAsync(CancellationToken cancellationToken = default)
+    {
+        var known = await ListAsync(cancellationToken);
+        var forgotten = runtime.Peers.Except(known.Select(s => s.Site));
+        return [.. known.Where(s => s.IsRegistered && s.Site != runtime.Site).Select(s => s.Site).Concat(forgotten).Order()];
+    }
 
     /// <summary>Removes a site: from now on, tombstones are collected without its confirmation.</summary>
     /// <exception cref="ConflictException">It is this site, or is not registered.</exception>
