@@ -8,7 +8,7 @@ internal static class Spreading
 
     /// <summary>The layout of a site that has no data yet, or has it all in the one store named.</summary>
     public static StoreLayout First(int partitions, int groups, int[] over) =>
-        new(Deal(partitions, over), new long[partitions], Deal(groups, over), over);
+        new(Deal(PartitionOrder(partitions), over), new long[partitions], Deal(GroupOrder(groups), over), over);
 
     /// <returns>Null once they are spread.</returns>
     public static LayoutMove? NextMove(StoreLayout layout) =>
@@ -54,9 +54,9 @@ internal static class Spreading
         Move = layout.Move is { Phase: MovePhase.Leaving } move && !over.Contains(move.To) ? null : layout.Move,
     };
 
-    private static int[] Deal(int count, int[] over) =>
+    private static int[] Deal(int[] order, int[] over) =>
     [
-        .. InOrder(count).Zip(over.SelectMany(store => Enumerable.Repeat(store, ShareOf(store, count, over))))
+        .. order.Zip(over.SelectMany(store => Enumerable.Repeat(store, ShareOf(store, order.Length, over))))
             .OrderBy(dealt => dealt.First).Select(dealt => dealt.Second),
     ];
 
@@ -66,8 +66,9 @@ internal static class Spreading
             .Select(store => (Store: store, Count: stores.Count(s => s == store) - ShareOf(store, stores.Length, over))).ToArray();
         var (from, to) = (surplus.MaxBy(store => store.Count), surplus.MinBy(store => store.Count));
         var count = Math.Min(Math.Min(from.Count, -to.Count), Math.Max(1, stores.Length / Portions));
+        var order = phase == MovePhase.Rejoining ? GroupOrder(stores.Length) : PartitionOrder(stores.Length);
         return count == 0 ? null
-            : new(from.Store, to.Store, [.. InOrder(stores.Length).Where(n => stores[n] == from.Store).TakeLast(count).Order()], phase);
+            : new(from.Store, to.Store, [.. order.Where(n => stores[n] == from.Store).TakeLast(count).Order()], phase);
     }
 
     private static int ShareOf(int store, int count, int[] over) =>
@@ -76,8 +77,11 @@ internal static class Spreading
     /// <summary>
     /// By their lowest bits, so that those of one partition of a hub are neighbours: it waits while any of its stores is down.
     /// </summary>
-    private static IEnumerable<int> InOrder(int count) =>
-        Enumerable.Range(0, count).OrderBy(number => Enumerable.Range(0, 16).Aggregate(0, (r, bit) => (r << 1) | ((number >> bit) & 1)));
+    private static int[] PartitionOrder(int count) =>
+        [.. Enumerable.Range(0, count).OrderBy(n => Enumerable.Range(0, 16).Aggregate(0, (r, bit) => (r << 1) | ((n >> bit) & 1)))];
+
+    /// <summary>Groups are dealt to the sites in turn, so their lowest bits would put all of a site's into one store.</summary>
+    private static int[] GroupOrder(int count) => [.. Enumerable.Range(0, count)];
 
     private static T[] With<T>(T[] values, int[] numbers, T value) => [.. values.Select((was, n) => numbers.Contains(n) ? value : was)];
 }

@@ -67,5 +67,17 @@ public sealed class ShardTests : ShardConformance
         Assert.All(layout.Partitions.CountBy(store => store), share => Assert.InRange(share.Value - (64 / after.Length), 0, 1));
     }
 
+    [Fact]
+    public void Groups_OfOneSite_AreInAllStores()
+    {
+        var grown = Spreading.Aim(Spreading.First(64, 64, [0]), [0, 1]);
+        while (!Spreading.IsDone(grown))
+            grown = grown.Move is null ? Spreading.Begin(grown, Spreading.NextMove(grown)!) : Spreading.Advance(grown);
+
+        Assert.All(
+            [grown, Spreading.First(64, 64, [0, 1])],
+            layout => Assert.Equal(16, layout.Groups.Where((store, group) => group % 2 == 0 && store == 0).Count()));
+    }
+
     protected override Task<string> ChooseStoresAsync(TwoSitesOptions options) => Task.FromResult(MemoryStore.ConnectionString);
 }
