@@ -9,7 +9,7 @@ internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<int, string> _incarnations = [];
-    private long? _changed;
+    private readonly Dictionary<int, long> _changed = [];
     private (StoreStanding Standing, long At)? _unwell;
 
     /// <inheritdoc/>
@@ -26,7 +26,7 @@ internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time
         {
             foreach (var (number, incarnation) in stores.Select(store => (store.Number, store.Incarnation.Value)))
             {
-                if (_incarnations.GetValueOrDefault(number, incarnation) != incarnation) _changed = time.GetTimestamp();
+                if (_incarnations.GetValueOrDefault(number, incarnation) != incarnation) _changed[number] = time.GetTimestamp();
                 _incarnations[number] = incarnation;
             }
 
@@ -35,16 +35,17 @@ internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time
                 concerns.Add(new(
                     "StoreWasUnwell", "", $"was told earlier that the site's store {before.Trouble}", $"if it comes back, {before.Remedy}",
                     IsCurrent: false, ago));
-            if (Remembered(_changed) is { } age)
-                concerns.Add(new(
-                    "StoreLostData", "", "found that the site's store may have lost data",
-                    "it is refilled from the other site; writes that only it had are gone. Find out why it restarted or failed over",
-                    IsCurrent: age < ConcernLog.Current, age));
+            foreach (var (number, changed) in _changed)
+                if (Remembered(changed) is { } age)
+                    concerns.Add(new(
+                        "StoreLostData", number == 0 ? "" : $"{number}",
+                        $"found that the site's store {(_incarnations.Count > 1 ? $"{number} " : "")}may have lost data",
+                        "it is refilled from the other site; writes that only it had are gone. Find out why it restarted or failed over",
+                        IsCurrent: age < ConcernLog.Current, age));
         }
 
         return concerns;
     }
 
-    private TimeSpan? Remembered(long? at) =>
-        at is { } then && time.GetElapsedTime(then) is var age && age <= ConcernLog.Remembered ? age : null;
+    private TimeSpan? Remembered(long at) => time.GetElapsedTime(at) is var age && age <= ConcernLog.Remembered ? age : null;
 }

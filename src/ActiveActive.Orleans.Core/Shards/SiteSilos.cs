@@ -17,7 +17,8 @@ internal sealed class SiteSilos(IClusterMembershipService membership, IClusterMa
             if (!manifests.Current.Silos.TryGetValue(member.SiloAddress, out var manifest)
                 || !manifest.Grains.Values.First().Properties.ContainsKey(StoresProperty.NameOf(store)))
                 throw new ConflictException(
-                    $"silo {member.Name} is starting or stopping, or lacks store {store}: give every silo of the site Store:Shards.");
+                    $"silo {member.Name} is starting or stopping, or lacks store {store}: give every silo of the site Store:Shards, "
+                    + "or spread over other stores.");
     }
 }
 

@@ -21,7 +21,8 @@ internal sealed class StateViews
         foreach (var view in declared)
         {
             if (stores.ContainsValue(null))
-                Refuse(view, "views need PostgreSQL, and this site's store is another kind (docs/views.md).");
+                Refuse(view, $"views need PostgreSQL, and site {settings.Site} has a store of another kind. If the other site is on "
+                    + "PostgreSQL, ask there, or again once it can answer (docs/views.md).");
             else if (view.ProblemAmong(declared, states) is { } problem) Refuse(view, problem);
             else if (sources.For(view, 0) is null) Refuse(view, "the state is neither strong nor replicated: share it.");
             else _keepers[view.State] = [.. stores.Select(store => Keeper(view, store.Key, store.Value!, sources.For(view, store.Key)!))];

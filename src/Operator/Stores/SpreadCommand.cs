@@ -38,7 +38,7 @@ internal sealed class SpreadCommand(CommonOptions common, Func<ParseResult, Owne
             var layout = await record.ChangeAsync(
                 found => found is null || wanted is null ? null : Spreading.Aim(found, wanted) with { Version = found.Version + 1 })
                 .ConfigureAwait(false) ?? throw new NotFoundException(
-                    $"no silo of site {id} has run with several stores: give them all Store:Shards:1:ConnectionString first.");
+                    $"no silo of site {id} has run with several stores: check --site, or give them Store:Shards:1:ConnectionString.");
             if (wanted is not null && !parsed.GetValue(detaches))
                 layout = await FollowAsync(screen, record, layout, stop).ConfigureAwait(false);
             Show(screen, id, layout);
@@ -47,10 +47,13 @@ internal sealed class SpreadCommand(CommonOptions common, Func<ParseResult, Owne
         return command;
     }
 
-    private static int[]? NumbersIn(string? text) => text?.Split(',', StringSplitOptions.TrimEntries)
-        .Select(part => OwnershipAccess.NumberIn(part)
-            ?? throw new UsageException($"--over takes numbers from 0 to {StoreLayout.MostStores - 1}, as in --over 0,1."))
-        .Distinct().Order().ToArray();
+    private static int[]? NumbersIn(string? text)
+    {
+        if (text?.Split(',', StringSplitOptions.TrimEntries) is not { } parts) return null;
+        int[] numbers = [.. parts.Select(OwnershipAccess.NumberIn).OfType<int>().Distinct().Order()];
+        return numbers.Length == parts.Length ? numbers
+            : throw new UsageException($"--over takes numbers from 0 to {StoreLayout.MostStores - 1}, each once, as in --over 0,1.");
+    }
 
     private static async Task<StoreLayout> FollowAsync(Screen screen, LayoutRecord record, StoreLayout layout, CancellationToken stop)
     {

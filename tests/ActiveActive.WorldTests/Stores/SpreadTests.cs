@@ -20,6 +20,7 @@ public sealed class SpreadTests : IDisposable
             "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
         using var access = await WorldAccess.OpenAsync(world);
         Assert.Contains("from 0 to 15", await SpreadAsync(2, "--over", "0,16"), StringComparison.Ordinal);
+        Assert.Contains("each once", await SpreadAsync(2, "--over", "0,0"), StringComparison.Ordinal);
         Assert.Equal([32, 32], await SharesAsync("partitions"));
         using var enough = new CancellationTokenSource();
         await using var a = RollingUpdateTests.Shoppers(access, "a", "b");
