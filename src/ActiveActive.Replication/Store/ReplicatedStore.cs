@@ -273,5 +273,5 @@ public sealed partial class ReplicatedStore : IAsyncDisposable
     private Task<ReservedNumbers?> ReserveAsync(int partition, Numbering what, int count, CancellationToken cancellationToken) =>
         _store.CallAsync(partition, shard => shard.ReserveAsync(partition, what, count, cancellationToken));
 
-    private static RegisteredSite ReadSite(string record) => JsonSerializer.Deserialize(record, SiteRegistryJson.Default.RegisteredSite)!;
+    internal static RegisteredSite ReadSite(string record) => JsonSerializer.Deserialize(record, SiteRegistryJson.Default.RegisteredSite)!;
 }

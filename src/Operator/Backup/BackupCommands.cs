@@ -33,9 +33,11 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     {
         var to = new Option<string?>("--to") { Description = "output file", HelpName = "FILE" };
         var force = new Option<bool>("--force") { Description = "overwrite an existing file" };
+        var incomplete = new Option<bool>("--allow-incomplete")
+        { Description = "do not wait until a store that may have lost replicated state is refilled" };
         var command = new Command(
             "backup", "Back up a site's grain state to a file while its silos keep running. Nothing is written to the store.")
-        { to, force, _site, _withoutStrong, Check() };
+        { to, force, incomplete, _site, _withoutStrong, Check() };
         command.SetAction(async (parsed, stop) =>
         {
             var file = parsed.GetValue(to) ?? throw new UsageException(
@@ -44,7 +46,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var own = SiteOf(parsed.GetValue(_site), found.AllStores());
             var arbiter = parsed.GetValue(_withoutStrong) ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
             using var _ = arbiter as IDisposable;
-            var backup = new SiteBackup(own, arbiter, TimeProvider.System);
+            var backup = new SiteBackup(own, arbiter, TimeProvider.System) { AllowsIncomplete = parsed.GetValue(incomplete) };
             var (header, summary, damaged) = await TellingAsync(
                 screen, () => backup.Progress,
                 BackupFile.WriteAsync(file, parsed.GetValue(force), stream => backup.SaveAsync(stream, stop))).ConfigureAwait(false);

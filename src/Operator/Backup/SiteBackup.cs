@@ -11,10 +11,19 @@ namespace ActiveActive.Operator.Backup;
 /// <param name="time">The clock.</param>
 internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider time)
 {
+    /// <summary>How long a refill may stand still.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+
     private BackupWriter? _writer;
+    private string _waiting = "connecting";
+
+    /// <summary>Whether to copy a store that has not got back the replicated state it may have lost.</summary>
+    public bool AllowsIncomplete { get; init; }
 
     /// <summary>Its progress.</summary>
-    public string Progress => _writer is { } writer ? $"{writer.Count:N0} states, {writer.Bytes / 1e6:N0} MB" : "connecting";
+    public string Progress => _writer is { } writer ? $"{writer.Count:N0} states, {writer.Bytes / 1e6:N0} MB" : _waiting;
 
     /// <summary>Copies.</summary>
     /// <returns>The backup's metadata, and the states that were corrupt in the store and are left out.</returns>
@@ -40,6 +49,7 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
         await using var states = await stores[0].OpenSiteStatesAsync().ConfigureAwait(false);
         var (groups, epoch) = arbiter is null
             ? default : await StrongBackup.LookAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
+        var filled = await WhenRefilledAsync(ReadRefillAsync, cancellationToken).ConfigureAwait(false);
         var header = new BackupHeader
         {
             Id = Guid.NewGuid().ToString("N"), ServiceId = given.ServiceId, Site = site.Value, BeganAt = time.GetUtcNow(), Groups = groups,
@@ -53,8 +63,29 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
         if (((await given.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false)).Layout?.Moves ?? 0) != (stores.Layout?.Moves ?? 0))
             throw new ConflictException(
                 $"site {site} began to move data between its stores: back up after 'operator spread' has finished.");
+        if (!(await ReadRefillAsync().ConfigureAwait(false)).Incarnations.SequenceEqual(filled.Incarnations))
+            throw new ConflictException($"a store of site {site} may have lost data during the backup: back up again.");
         var logs = stores.Used.Length == 1 ? strong.All[0] : new ShardedInspection(strong.All, stores.Layout!.Groups);
         if (arbiter is not null) await StrongBackup.SaveAsync(logs, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
         return (header, await writer.CompleteAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false), damaged);
+
+        Task<RefillStanding> ReadRefillAsync() => RefillStanding.ReadAsync(
+            site, replicated.All[0].Notes, Enumerable.Range(0, stores.Partitions).Select(each => replicated.All[stores.StoreOf(each)]),
+            cancellationToken);
+    }
+
+    private async Task<RefillStanding> WhenRefilledAsync(Func<Task<RefillStanding>> read, CancellationToken cancellationToken)
+    {
+        for (var (fewest, since) = (int.MaxValue, 0L); ; await Task.Delay(LookEvery, time, cancellationToken).ConfigureAwait(false))
+        {
+            var standing = await read().ConfigureAwait(false);
+            if (standing.Unfilled == 0 || AllowsIncomplete) return standing;
+            _waiting = $"{standing.Unfilled} partitions of site {given.Site} wait to be filled from the other site";
+            if (standing.Unfilled < fewest) (fewest, since) = (standing.Unfilled, time.GetTimestamp());
+            else if (time.GetElapsedTime(since) > Patience)
+                throw new ConflictException(
+                    $"{_waiting}: their store is new, or may have lost data. Back up the other site, or run both and try again. To "
+                    + "copy what is there, add --allow-incomplete.");
+        }
     }
 }

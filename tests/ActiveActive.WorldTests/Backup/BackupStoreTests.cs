@@ -201,6 +201,7 @@ public sealed class BackupStoreTests : IAsyncLifetime
 
     private static async Task WriteAsync(ReplicatedStore store, string grain, string state, int operations)
     {
+        await store.RegisterSiteAsync(new(A, true, default, "test", ""), isNew: true);
         var (key, bytes) = (store.Keys.Grain(grain, "state").ToString(), Encoding.UTF8.GetBytes(state));
         var digest = GrainDigest.Of(GrainDigest.KeyOf(key), bytes);
         foreach (var (version, slots) in Enumerable.Range(0, operations).Chunk(100).Index())

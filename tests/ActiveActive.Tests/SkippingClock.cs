@@ -1,4 +1,4 @@
-namespace ActiveActive.Tests.Shards;
+namespace ActiveActive.Tests;
 
 /// <summary>Stands still until somebody waits, and then skips to the end of that wait.</summary>
 internal sealed class SkippingClock : TimeProvider

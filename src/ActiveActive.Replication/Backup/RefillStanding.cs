@@ -1,0 +1,31 @@
+using ActiveActive.Store;
+
+namespace ActiveActive.Replication;
+
+/// <summary>Whether a site's stores have got back from the other sites what they may have lost (G3).</summary>
+/// <param name="Incarnations">Of each partition. They change with the next loss.</param>
+/// <param name="Unfilled">How many partitions have not been compared with every other site under theirs.</param>
+internal sealed record RefillStanding(IReadOnlyList<string> Incarnations, int Unfilled)
+{
+    /// <param name="site">The site.</param>
+    /// <param name="notes">Those of its store 0.</param>
+    /// <param name="stores">The store of each partition.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <exception cref="StoreException">A store did not answer.</exception>
+    public static async Task<RefillStanding> ReadAsync(
+        SiteId site, INoteTables notes, IEnumerable<IReplicatedData> stores, CancellationToken cancellationToken)
+    {
+        var sites = (await notes.ReadAsync(Register.Sites, cancellationToken).ConfigureAwait(false)).Values;
+        var peers = sites.Select(ReplicatedStore.ReadSite).Where(each => each.IsRegistered && each.Site != site).ToArray();
+        var partitions = await Task.WhenAll(stores.Select(async (store, partition) =>
+        {
+            var incarnation = (await store.Grains.CountAsync([partition]).ConfigureAwait(false))[0].Incarnation;
+            // Without a list of sites, it has either never had replicated state, or lost the list too.
+            if (peers.Length == 0) return (incarnation, isWhole: sites.Count > 0 || incarnation.Length == 0);
+            var inboxes = await store.Shipping.ReadInboxesAsync([.. peers.Select(peer => new InboxId(partition, peer.Site))])
+                .ConfigureAwait(false);
+            return (incarnation, isWhole: incarnation.Length > 0 && inboxes.All(inbox => inbox.WholeUnder == incarnation));
+        })).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return new([.. partitions.Select(each => each.incarnation)], partitions.Count(each => !each.isWhole));
+    }
+}

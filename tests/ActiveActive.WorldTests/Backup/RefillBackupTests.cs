@@ -1,0 +1,41 @@
+using ActiveActive.Operator.Backup;
+using ActiveActive.Tests;
+using ActiveActive.WorldTests.Stores;
+
+namespace ActiveActive.WorldTests.Backup;
+
+/// <summary>G3: a store that has lost replicated state does not pass for a whole one in a backup.</summary>
+public sealed class RefillBackupTests() : ReplicatedStoreTests(new RedisProcess())
+{
+    private static readonly SiteId A = SiteId.Parse("a"), B = SiteId.Parse("b");
+
+    [Fact]
+    public async Task Backup_BeforeTheRefillHasEnded_IsRefused()
+    {
+        await using var store = await ConnectAsync();
+        await AssertRefusedAsync("64 partitions", Stream.Null);
+        await store.RegisterSiteAsync(new(B, true, default, "test", ""), isNew: true);
+        for (var partition = 2; partition < 64; partition++) await store.ReceivedStateAsync(partition, B, 0, store.Incarnation.Value);
+
+        await AssertRefusedAsync("2 partitions", Stream.Null);
+        await BackUpAsync(Stream.Null, allowsIncomplete: true);
+
+        for (var partition = 0; partition < 2; partition++) await store.ReceivedStateAsync(partition, B, 0, store.Incarnation.Value);
+        await BackUpAsync(Stream.Null);
+        using var losing = new Meanwhile(() => store.Stores[0].CondemnAsync(store.Incarnation.Value, "a test says so", default));
+        await AssertRefusedAsync("a store of site a may have lost data during", losing);
+        await AssertRefusedAsync("64 partitions", Stream.Null);
+    }
+
+    private async Task AssertRefusedAsync(string why, Stream file) =>
+        Assert.StartsWith(why, (await Assert.ThrowsAsync<ConflictException>(() => BackUpAsync(file))).Message, StringComparison.Ordinal);
+
+    private async Task BackUpAsync(Stream file, bool allowsIncomplete = false) =>
+        await new SiteBackup(new(A, Server.ConnectionString, "test"), null, new SkippingClock()) { AllowsIncomplete = allowsIncomplete }
+            .SaveAsync(file, default);
+
+    private sealed class Meanwhile(Func<Task> act) : MemoryStream
+    {
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => new(act());
+    }
+}
