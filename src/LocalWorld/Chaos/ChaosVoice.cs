@@ -212,7 +212,7 @@ internal sealed class ChaosVoice(TextWriter output, bool json, TimeProvider time
         _ when target.StartsWith("link:", StringComparison.Ordinal) =>
             target.Contains('>', StringComparison.Ordinal) ? "link one way" : "link",
         _ when target.StartsWith("site:", StringComparison.Ordinal) => "site",
-        _ when target.Split('-') is [var family, { Length: 1 }] && family.Length > 1 => family,
+        _ when target.Split('-') is [var family, { Length: 1 }, ..] && family.Length > 1 => family,
         _ => "silo",
     };
 
