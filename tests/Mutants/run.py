@@ -35,6 +35,8 @@ MUTANTS = [
            "grain.Delta.IsEmpty", "MUTANT || CODE"),
     Mutant("G10-copies-for-an-earlier-move", "Copy_ThatStalledUntilALaterMove", f"{REPLICATED}/Shards/ArrivingGrains.cs",
            "Arrival != route.Arrival", "CODE && !MUTANT"),
+    Mutant("O2-waits-for-an-ended-incarnation", "Partition_RegainedUnderANewIncarnation", f"{REPLICATED}/Shipping/PartitionRelay.cs",
+           "_hasReserved = false;", "_hasReserved &= MUTANT;"),
     Mutant("S14-ignores-the-lease", "Lease_HasRunOutUnnoticed", f"{STRONG}/Placement/ActivationLease.cs",
            "engine.Serves(held);", "(MUTANT || engine.Serves(held));"),
     Mutant("S15-ignores-the-etag", "Provider_WritersInBothSitesWithOneETag", f"{STRONG}/Storage/HeldRecords.cs",

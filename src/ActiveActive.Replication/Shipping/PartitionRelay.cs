@@ -29,6 +29,9 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     private string _incarnation = "";
     private volatile bool _owned;
 
+    /// <summary>Since the partition last came here. Earlier numbers may be of an incarnation that has ended.</summary>
+    private volatile bool _hasReserved;
+
     public int Partition => partition;
 
     /// <summary>Called when there is something to ship.</summary>
@@ -45,7 +48,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         get
         {
-            lock (_gate) return (_incarnation, _outbox.Confirmed);
+            lock (_gate) return _hasReserved ? (_incarnation, _outbox.Confirmed) : ("", 0);
         }
     }
 
@@ -102,6 +105,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     public void OnMapChanged(bool owned)
     {
         var gained = owned && !_owned;
+        if (gained) _hasReserved = false;
         if (gained) _unconfirmed.Begin();
         if (gained) DropNumbersBelow(long.MaxValue);
         _owned = owned;
@@ -153,6 +157,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             }
 
             _outbox.OnNumbers(block.First, block.Last, block.Confirmed);
+            _hasReserved = true;
         }
     }
 
