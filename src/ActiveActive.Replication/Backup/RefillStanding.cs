@@ -2,7 +2,7 @@ using ActiveActive.Store;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Whether a site's stores have got back from the other sites what they may have lost (G3).</summary>
+/// <summary>Whether a site's stores have got back from the other sites what they may have lost (O4).</summary>
 /// <param name="Incarnations">Of each partition. They change with the next loss.</param>
 /// <param name="Unfilled">How many partitions have not been compared with every other site under theirs.</param>
 internal sealed record RefillStanding(IReadOnlyList<string> Incarnations, int Unfilled)

@@ -4,7 +4,7 @@ using ActiveActive.WorldTests.Stores;
 
 namespace ActiveActive.WorldTests.Backup;
 
-/// <summary>G3: a store that has lost replicated state does not pass for a whole one in a backup.</summary>
+/// <summary>O4: a store that has lost replicated state does not pass for a whole one in a backup.</summary>
 public sealed class RefillBackupTests() : ReplicatedStoreTests(new RedisProcess())
 {
     private static readonly SiteId A = SiteId.Parse("a"), B = SiteId.Parse("b");
