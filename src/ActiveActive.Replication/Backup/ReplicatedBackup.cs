@@ -30,6 +30,7 @@ public static class ReplicatedBackup
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Hashes of states that are damaged in the store and so left out. The other site has them.</returns>
     /// <exception cref="StoreException">The store did not answer.</exception>
+    /// <exception cref="ConflictException">It may have lost data, and the other site has not refilled it yet.</exception>
     public static Task<IReadOnlyList<string>> SaveAsync(
         ScriptedStore store, string serviceId, BackupWriter backup, CancellationToken cancellationToken = default)
     {
@@ -40,12 +41,21 @@ public static class ReplicatedBackup
 
     /// <summary>The same from any kind of store.</summary>
     internal static async Task<IReadOnlyList<string>> SaveAsync(
-        IReplicatedData store, string serviceId, IRecordWriter backup, CancellationToken cancellationToken)
+        IReplicatedData store, string serviceId, BackupWriter backup, CancellationToken cancellationToken)
     {
         var notes = await LayoutNotes.ReadAsync(store, cancellationToken).ConfigureAwait(false);
         if (notes is { Partitions: > ReplicatedKeys.Partitions } or { Layout: not null })
             throw new ConflictException("this site has several stores, or more than 64 partitions: use 'operator backup'.");
-        return await SaveAsync(_ => store, new ReplicatedKeys(serviceId), backup, cancellationToken).ConfigureAwait(false);
+        var (site, filled) = (backup.Header.Site, await ReadRefillAsync().ConfigureAwait(false));
+        if (filled is { HasSites: true, Unfilled: > 0 })
+            throw new ConflictException(
+                $"{filled.Unfilled} partitions of site {site} wait to be filled from the other site: back up that one, or try again.");
+        var damaged = await SaveAsync(_ => store, new ReplicatedKeys(serviceId), backup, cancellationToken).ConfigureAwait(false);
+        (await ReadRefillAsync().ConfigureAwait(false)).RequireNoLossSince(filled, site);
+        return damaged;
+
+        Task<RefillStanding> ReadRefillAsync() => RefillStanding.ReadAsync(
+            backup.Header.Site, store.Notes, Enumerable.Repeat(store, ReplicatedKeys.Partitions), cancellationToken);
     }
 
     /// <summary>The same from the store of each partition.</summary>

@@ -28,6 +28,10 @@ public sealed record BackupHeader
     /// <summary>Number of partitions of replicated state; null for 64.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Partitions { get; set; }
+
+    /// <summary>How many of them may lack data that their store had lost; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Unfilled { get; set; }
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>

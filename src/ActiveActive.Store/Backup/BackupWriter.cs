@@ -21,7 +21,10 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
     private readonly ArrayBufferWriter<byte> _block = new(BackupFormat.BlockBytes);
     private readonly SortedDictionary<BackupPart, long> _records = [];
 
-    private BackupWriter(Stream stream, bool compresses) => (_stream, _compresses) = (stream, compresses);
+    private BackupWriter(Stream stream, BackupHeader header, bool compresses) =>
+        (_stream, Header, _compresses) = (stream, header, compresses);
+
+    internal BackupHeader Header { get; }
 
     /// <summary>Records written so far.</summary>
     public long Count { get; private set; }
@@ -43,7 +46,7 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
     internal static async Task<BackupWriter> CreateAsync(
         Stream stream, BackupHeader header, bool compresses, CancellationToken cancellationToken)
     {
-        var writer = new BackupWriter(stream, compresses);
+        var writer = new BackupWriter(stream, header, compresses);
         await writer.AppendAsync(BackupFormat.Start(BackupFormat.FirstVersion), cancellationToken).ConfigureAwait(false);
         await writer.WriteBlockAsync(
             BackupFormat.Header, JsonSerializer.SerializeToUtf8Bytes(header, BackupJson.Default.BackupHeader), cancellationToken)

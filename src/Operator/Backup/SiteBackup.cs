@@ -54,6 +54,7 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
         {
             Id = Guid.NewGuid().ToString("N"), ServiceId = given.ServiceId, Site = site.Value, BeganAt = time.GetUtcNow(), Groups = groups,
             Epoch = epoch.Value, Partitions = stores.Partitions == ReplicatedKeys.Partitions ? null : stores.Partitions,
+            Unfilled = filled.Unfilled > 0 ? filled.Unfilled : null,
         };
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
         // Strong state last, so the backup never has a cart emptied by an order without that order.
@@ -63,15 +64,19 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
         if (((await given.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false)).Layout?.Moves ?? 0) != (stores.Layout?.Moves ?? 0))
             throw new ConflictException(
                 $"site {site} began to move data between its stores: back up after 'operator spread' has finished.");
-        if (!(await ReadRefillAsync().ConfigureAwait(false)).Incarnations.SequenceEqual(filled.Incarnations))
-            throw new ConflictException($"a store of site {site} may have lost data during the backup: back up again.");
+        (await ReadRefillAsync().ConfigureAwait(false)).RequireNoLossSince(filled, site.Value);
+        // No silo need have noticed. With strong state, the arbiter shows such a loss.
+        if (arbiter is null && writer.Count == 0 && !filled.HasSites && !AllowsIncomplete)
+            throw new ConflictException(
+                $"the store of site {site} has nothing of service '{given.ServiceId}': check both names and the connection string, or "
+                + "back up the other site. For an empty backup, add --allow-incomplete.");
         var logs = stores.Used.Length == 1 ? strong.All[0] : new ShardedInspection(strong.All, stores.Layout!.Groups);
         if (arbiter is not null) await StrongBackup.SaveAsync(logs, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
         return (header, await writer.CompleteAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false), damaged);
 
         Task<RefillStanding> ReadRefillAsync() => RefillStanding.ReadAsync(
-            site, replicated.All[0].Notes, Enumerable.Range(0, stores.Partitions).Select(each => replicated.All[stores.StoreOf(each)]),
-            cancellationToken);
+            site.Value, replicated.All[0].Notes,
+            Enumerable.Range(0, stores.Partitions).Select(each => replicated.All[stores.StoreOf(each)]), cancellationToken);
     }
 
     private async Task<RefillStanding> WhenRefilledAsync(Func<Task<RefillStanding>> read, CancellationToken cancellationToken)

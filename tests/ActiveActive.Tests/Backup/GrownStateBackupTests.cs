@@ -91,6 +91,21 @@ public sealed class GrownStateBackupTests() : ReplicatedStoreTests(new Throwaway
         Assert.Equal(state, Assert.Single(await SaveAsync(version)).Find("s")!.Value.ToArray());
     }
 
+    /// <summary>O4.</summary>
+    [Fact]
+    public async Task Save_WhileAPartitionWaitsForItsRefill_IsRefused()
+    {
+        var other = SiteId.Parse("b");
+        await using var store = await ConnectAsync();
+        await store.RegisterSiteAsync(new(other, true, default, "test", ""), isNew: true);
+        for (var partition = 1; partition < 64; partition++) await store.ReceivedStateAsync(partition, other, 0, store.Incarnation.Value);
+
+        await Assert.ThrowsAsync<ConflictException>(() => SaveAsync());
+
+        await store.ReceivedStateAsync(0, other, 0, store.Incarnation.Value);
+        Assert.Empty(await SaveAsync());
+    }
+
     private async Task<List<BackupRecord>> SaveAsync(int version = 1)
     {
         using var file = new MemoryStream();

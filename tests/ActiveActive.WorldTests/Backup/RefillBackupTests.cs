@@ -1,6 +1,8 @@
 using ActiveActive.Operator.Backup;
+using ActiveActive.Store;
 using ActiveActive.Tests;
 using ActiveActive.WorldTests.Stores;
+using StackExchange.Redis;
 
 namespace ActiveActive.WorldTests.Backup;
 
@@ -18,21 +20,39 @@ public sealed class RefillBackupTests() : ReplicatedStoreTests(new RedisProcess(
         for (var partition = 2; partition < 64; partition++) await store.ReceivedStateAsync(partition, B, 0, store.Incarnation.Value);
 
         await AssertRefusedAsync("2 partitions", Stream.Null);
-        await BackUpAsync(Stream.Null, allowsIncomplete: true);
+        Assert.Equal(2, (await BackUpAsync(Stream.Null, allowsIncomplete: true)).Unfilled);
 
         for (var partition = 0; partition < 2; partition++) await store.ReceivedStateAsync(partition, B, 0, store.Incarnation.Value);
-        await BackUpAsync(Stream.Null);
+        Assert.Null((await BackUpAsync(Stream.Null)).Unfilled);
         using var losing = new Meanwhile(() => store.Stores[0].CondemnAsync(store.Incarnation.Value, "a test says so", default));
         await AssertRefusedAsync("a store of site a may have lost data during", losing);
         await AssertRefusedAsync("64 partitions", Stream.Null);
     }
 
+    [Fact]
+    public Task Backup_OfAStoreThatWasEmptiedUnnoticed_IsRefused() => AssertRefusedAsync("the store of site a has nothing", Stream.Null);
+
+    [Fact]
+    public async Task Backup_OfAServerWithoutTheSilosScripts_IsMade()
+    {
+        await using (var store = await ConnectAsync())
+        {
+            await store.RegisterSiteAsync(new(B, true, default, "test", ""), isNew: true);
+            for (var partition = 0; partition < 64; partition++) await store.ReceivedStateAsync(partition, B, 0, store.Incarnation.Value);
+        }
+
+        await using var redis = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
+        await redis.GetServers()[0].ScriptFlushAsync();
+
+        Assert.Null((await BackUpAsync(Stream.Null)).Unfilled);
+    }
+
     private async Task AssertRefusedAsync(string why, Stream file) =>
         Assert.StartsWith(why, (await Assert.ThrowsAsync<ConflictException>(() => BackUpAsync(file))).Message, StringComparison.Ordinal);
 
-    private async Task BackUpAsync(Stream file, bool allowsIncomplete = false) =>
-        await new SiteBackup(new(A, Server.ConnectionString, "test"), null, new SkippingClock()) { AllowsIncomplete = allowsIncomplete }
-            .SaveAsync(file, default);
+    private async Task<BackupHeader> BackUpAsync(Stream file, bool allowsIncomplete = false) =>
+        (await new SiteBackup(new(A, Server.ConnectionString, "test"), null, new SkippingClock()) { AllowsIncomplete = allowsIncomplete }
+            .SaveAsync(file, default)).Header;
 
     private sealed class Meanwhile(Func<Task> act) : MemoryStream
     {

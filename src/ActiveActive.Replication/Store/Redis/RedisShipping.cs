@@ -42,7 +42,10 @@ internal sealed class RedisShipping(PartitionedStore store) : IShippingTables
 
     public async Task<IReadOnlyList<InboxRecord>> ReadInboxesAsync(IReadOnlyList<InboxId> inboxes)
     {
-        var answer = await store.Redis.ReadAsync(Inboxes, [.. inboxes.Select(KeyOf)], InboxFields).ConfigureAwait(false);
+        // A backup reads one at a time, and has no scripts.
+        var answer = inboxes is [var single]
+            ? await store.Redis.ReadAsync(KeyOf(single), InboxFields).ConfigureAwait(false)
+            : await store.Redis.ReadAsync(Inboxes, [.. inboxes.Select(KeyOf)], InboxFields).ConfigureAwait(false);
         return [.. answer.Chunk(InboxFields.Length).Select(f => new InboxRecord(
             f[0].ToString(), f[1].ToString(), GrainHash.Number(f[2]), f[3].ToString(), GrainHash.Number(f[4]), GrainHash.Number(f[5]),
             f[6].ToString(), GrainHash.Number(f[7]), GrainHash.Number(f[8]), f[9].ToString()))];
