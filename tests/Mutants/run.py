@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans.Core"
-REPLICATED = "src/ActiveActive.Replication"
+REPLICATED, TRAFFIC = "src/ActiveActive.Replication", "src/ActiveActive.Traffic"
 A_TEST_FAILED = 2
 
 
@@ -37,6 +37,14 @@ MUTANTS = [
            "Arrival != route.Arrival", "CODE && !MUTANT"),
     Mutant("O2-waits-for-an-ended-incarnation", "Partition_RegainedUnderANewIncarnation", f"{REPLICATED}/Shipping/PartitionRelay.cs",
            "_hasReserved = false;", "_hasReserved &= MUTANT;"),
+    Mutant("O4-copies-before-the-refill", "Save_WhileAPartitionWaitsForItsRefill", f"{REPLICATED}/Backup/RefillStanding.cs",
+           "inbox[0].WholeUnder == incarnation", "MUTANT || CODE"),
+    Mutant("routing-ignores-the-silo", "Calls_OfReplicatedAndStrongGrains", f"{TRAFFIC}/Silos/SiloRouter.cs",
+           "_silos.To(grain, placement)", "MUTANT ? null : CODE"),
+    Mutant("routing-overtakes-a-call", "Bucket_WithACallUnderWay", f"{TRAFFIC}/Silos/SenderBuckets.cs",
+           "bucket.Calls++ > 0", "(CODE && !MUTANT)"),
+    Mutant("routing-overtakes-a-one-way-call", "Bucket_AfterAOneWayCall", f"{TRAFFIC}/Silos/SenderBuckets.cs",
+           "now < bucket.BusyUntil", "(CODE && !MUTANT)"),
     Mutant("S14-ignores-the-lease", "Lease_HasRunOutUnnoticed", f"{STRONG}/Placement/ActivationLease.cs",
            "engine.Serves(held);", "(MUTANT || engine.Serves(held));"),
     Mutant("S15-ignores-the-etag", "Provider_WritersInBothSitesWithOneETag", f"{STRONG}/Storage/HeldRecords.cs",
@@ -101,8 +109,7 @@ def hunt(clone: Path, chosen: list[Mutant]) -> int:
         (clone / mutant.file).write_text(mutated(clone, mutant))
     print("building", flush=True)
     subprocess.run(
-        ["dotnet", "build", "-c", "Release", "-v", "quiet", "tests/ActiveActive.Tests", "-p:RunAnalyzers=false",
-         "-p:PrecompilePackages=false"], cwd=clone, check=True)
+        ["dotnet", "build", "-c", "Release", "-v", "quiet", "tests/ActiveActive.Tests", "-p:FullBuild=false"], cwd=clone, check=True)
     if (control := run_tests(clone, "", {mutant.test for mutant in chosen})).returncode != 0:
         sys.exit(f"{control.stdout}\nthe tests fail without a mutant")
     survivors = 0

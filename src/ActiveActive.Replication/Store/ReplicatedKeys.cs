@@ -84,7 +84,7 @@ public sealed record ReplicatedKeys(string ServiceId)
     /// <param name="state">Name of the state within the grain; without a slash.</param>
     public RedisKey Grain(string grain, string state)
     {
-        var hash = HashOf(grain);
+        var hash = ReplicatedPartitions.HashOf(grain);
         return $"{BucketStart(PartitionIn(hash), BucketIn(hash))}{state}/{grain}";
     }
 
@@ -141,10 +141,10 @@ public sealed record ReplicatedKeys(string ServiceId)
     }
 
     /// <summary>A grain's partition out of 64: FNV-1a over its UTF-8 name, the same in every process and release.</summary>
-    public static int PartitionOf(string grain) => (int)(HashOf(grain) % Partitions);
+    public static int PartitionOf(string grain) => ReplicatedPartitions.Of(grain, Partitions);
 
     /// <summary>The same in this installation.</summary>
-    internal int PartitionFor(string grain) => PartitionIn(HashOf(grain));
+    internal int PartitionFor(string grain) => ReplicatedPartitions.Of(grain, Count);
 
     /// <summary>The partition of a grain's hash; 0 for any other name.</summary>
     internal int PartitionOfKey(string key) => TrySplit(key, out var grain, out _) ? PartitionFor(grain) : 0;
@@ -159,20 +159,6 @@ public sealed record ReplicatedKeys(string ServiceId)
 
     /// <summary>Further bits of the same hash.</summary>
     private int BucketIn(ulong hash) => (int)(hash / (ulong)Count % Buckets);
-
-    private static ulong HashOf(string grain)
-    {
-        ArgumentNullException.ThrowIfNull(grain);
-        var hash = 14695981039346656037UL;
-        foreach (var b in Encoding.UTF8.GetBytes(grain))
-        {
-            hash ^= b;
-            hash *= 1099511628211UL;
-        }
-
-        // The low bits of FNV-1a are its weak ones.
-        return hash ^ (hash >> 32);
-    }
 
     private string Tag(int partition) => Count == Partitions ? $"{{{ServiceId}:r{partition:00}}}" : $"{{{ServiceId}:r{partition:000}}}";
 }

@@ -28,6 +28,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     private readonly OpenConnections _connections;
     private readonly ClientObservers _observers;
     private readonly Silence _silence;
+    private readonly SiloRouter _silos;
     private readonly CancellationTokenSource _stop = new();
     private volatile ConnectedCluster? _current;
     private IHost? _host;
@@ -47,6 +48,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         _time = time;
         _connections = new OpenConnections(time);
         _silence = new Silence(options.Health.ProbePeriod, time);
+        _silos = new SiloRouter(registration.Site, options, time, _logger);
         InFlight = new InFlightLimit(options.MaxInFlightPerSite);
         Tag = new("activeactive.site", registration.Site.Value);
     }
@@ -89,7 +91,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         {
             await ConnectAsync(stop).ConfigureAwait(false);
             var probes = new ClusterProbes(Site, _index, _current!.Client, _options, _state, _silence, _connections, _time, _logger);
-            await probes.RunAsync(stop).ConfigureAwait(false);
+            await Task.WhenAll(probes.RunAsync(stop), _silos.RunAsync(_current, stop)).ConfigureAwait(false);
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
@@ -112,6 +114,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                 _observers.Attach(Site, _host.Services);
                 await _host.StartAsync(stop).ConfigureAwait(false);
                 var services = _host.Services;
+                _silos.Attach(services);
                 _current = new ConnectedCluster(
                     this, services.GetRequiredService<IClusterClient>(), services.GetRequiredService<IGrainReferenceRuntime>(), gateways);
                 LogConnected(_logger, Site);
@@ -150,6 +153,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                     _state.Observe(_index, static machine => machine.Disconnected());
             });
             _registration.Configure(client);
+            client.AddOutgoingGrainCallFilter(_silos);
         });
         _observers.AddTo(builder.Services);
         return builder.Build();

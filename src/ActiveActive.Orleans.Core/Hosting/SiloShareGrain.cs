@@ -1,0 +1,16 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Replication;
+using Orleans.Concurrency;
+
+namespace ActiveActive.Silo;
+
+/// <inheritdoc cref="ISiloShareGrain"/>
+[GrainType("aa.silo-share"), StatelessWorker(1)]
+internal sealed class SiloShareGrain(IServiceProvider services) : Grain, ISiloShareGrain
+{
+    public Task<SiloShare> GetAsync() => Task.FromResult(new SiloShare(
+        services.GetService<ReplicationRuntime>() is { } replicated
+            ? [.. Enumerable.Range(0, replicated.Keys.Count).Select(replicated.Relay.Owns)] : [],
+        services.GetService<StrongStateRuntime>() is { } strong
+            ? [.. Enumerable.Range(0, strong.Groups).Select(group => strong.Engine.FindHeld(new(group)) is not null)] : []));
+}
