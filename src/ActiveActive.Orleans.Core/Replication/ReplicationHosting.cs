@@ -39,6 +39,7 @@ internal static class ReplicationHosting
             options.MaxClockAhead = section.MaxClockAhead;
             options.StateClassFormat = section.StateClassFormat;
             options.ShipInterval = section.ShipInterval;
+            options.BusyShipInterval = section.BusyShipInterval;
             options.TombstoneAge = section.TombstoneAge;
             options.MaxMemoryAge = section.MaxMemoryAge;
             options.MaxGrainsKeptRecent = section.MaxGrainsKeptRecent;

@@ -36,6 +36,10 @@ public sealed class ReplicationSection
     [Description("minimum time between shipments to a hub partition; longer means larger batches and more lag")]
     public TimeSpan ShipInterval { get; set; }
 
+    /// <inheritdoc cref="ReplicationOptions.BusyShipInterval"/>
+    [Description("time between shipments to a hub partition under load; 0 means the least lag, and more processor time")]
+    public TimeSpan BusyShipInterval { get; set; } = ReplicationOptions.DefaultBusyShipInterval;
+
     /// <summary>Maximum grains waiting for the hub in each of the 64 partitions; beyond it, another grain's first write is shed.</summary>
     [Description("maximum grains waiting for the hub, in each of the 64 partitions")]
     public int MaxDirtyGrains { get; set; } = 10_000;
@@ -141,6 +145,7 @@ internal static class ReplicationSectionValidator
         Within("StateClassFormat", section.StateClassFormat, ReplicationBounds.ClassFormats);
         Lasts("MaxClockAhead", section.MaxClockAhead, ReplicationBounds.ClockAhead);
         Lasts("ShipInterval", section.ShipInterval, ReplicationBounds.ShipInterval);
+        Lasts("BusyShipInterval", section.BusyShipInterval, ReplicationBounds.ShipInterval);
         Lasts("TombstoneAge", section.TombstoneAge, ReplicationBounds.TombstoneAge);
         Lasts("MaxMemoryAge", section.MaxMemoryAge, ReplicationBounds.MemoryAge);
         Lasts("SlowStart", section.SlowStart, ReplicationBounds.SlowStart);

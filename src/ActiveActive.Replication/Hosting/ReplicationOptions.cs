@@ -55,10 +55,18 @@ public sealed class ReplicationOptions
     public int ShipBatchBytes { get; set; } = 4 << 20;
 
     /// <summary>
-    /// Shortest time between two shipments to one partition of the hub. Default 0: writes go out at once, or under heavy load in batches
-    /// up to 64 ms later. A longer time makes larger batches, and delays writes to the other site by as much. At most 10 s.
+    /// Shortest time between two shipments to one partition of the hub. Default 0. A longer time makes larger batches, and delays writes to
+    /// the other site by as much. At most 10 s.
     /// </summary>
     public TimeSpan ShipInterval { get; set; }
+
+    /// <summary>
+    /// Time between two shipments to a partition of the hub that gets 64 writes a second or more; from 32, half of it. Default 128 ms; at
+    /// most 10 s. With 0, writes go out at once under any load, which takes more processor time in both sites.
+    /// </summary>
+    public TimeSpan BusyShipInterval { get; set; } = DefaultBusyShipInterval;
+
+    internal static TimeSpan DefaultBusyShipInterval => TimeSpan.FromMilliseconds(128);
 
     /// <summary>How the sites are compared and differences are repaired.</summary>
     public AntiEntropyOptions AntiEntropy { get; set; } = new();
@@ -190,6 +198,7 @@ internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidat
         Range("ShipBatchSize", options.ShipBatchSize, 1, 1_000);
         Range("ShipBatchBytes", options.ShipBatchBytes, 64 << 10, 64 << 20);
         Within("ShipInterval", options.ShipInterval, ReplicationBounds.ShipInterval);
+        Within("BusyShipInterval", options.BusyShipInterval, ReplicationBounds.ShipInterval);
         Range("MaxChangesPerGrain", options.MaxChangesPerGrain, 1, 100_000);
         Range("TombstoneBatchSize", options.TombstoneBatchSize, 1, TombstoneMessage.MaxGrains);
         Range("Store.BatchSize", options.Store.BatchSize, 1, 256);

@@ -25,7 +25,7 @@ internal sealed partial class ReplicationApplierGrain(
     private const string TypeName = "aa.replication-applier";
 
     /// <summary>Delay before hub progress is stored. Longer saves writes, but redelivers more after a silo dies.</summary>
-    private static readonly TimeSpan RecordPeriod = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RecordPeriod = TimeSpan.FromMilliseconds(256);
 
     /// <summary>
     /// How long a partition waits, once, for a key this silo lacks. Bounded, or anyone who can write to the hub could block it forever.
@@ -125,7 +125,8 @@ internal sealed partial class ReplicationApplierGrain(
     {
         while (_progress.Values.Any(p => p.IsBehind))
         {
-            await Task.Delay(RecordPeriod, runtime.Time);
+            // Together with the other appliers, so that they share the store's flushes.
+            await Task.Delay(ShippingPace.UntilNext(RecordPeriod, runtime.Time.GetUtcNow()), runtime.Time);
             try
             {
                 foreach (var progress in _progress.Values.ToArray()) await progress.RecordAsync();

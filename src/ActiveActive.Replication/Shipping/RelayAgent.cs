@@ -17,9 +17,6 @@ internal sealed partial class RelayAgent : IDisposable
     /// </summary>
     private static readonly TimeSpan RecordPeriod = TimeSpan.FromMilliseconds(512);
 
-    /// <summary>Partitions are staggered over the period, to spread the load on the store.</summary>
-    private const int RecordTurns = 16;
-
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
 
     private readonly ReplicationRuntime _runtime;
@@ -121,15 +118,14 @@ internal sealed partial class RelayAgent : IDisposable
 
     private async Task RecordAsync(CancellationToken cancellationToken)
     {
-        for (var turn = 0; ; turn = (turn + 1) % RecordTurns)
+        while (true)
         {
             try
             {
-                if (turn == 0 && !_relays.Any(relay => relay.HasToRecord)) await _shipped.WaitAsync(cancellationToken);
-                await Task.Delay(RecordPeriod / RecordTurns, _runtime.Time, cancellationToken);
-                var first = turn * _relays.Length / RecordTurns;
-                await Task.WhenAll(
-                    _relays[first..(first + _relays.Length / RecordTurns)].Select(relay => relay.RecordAsync(cancellationToken)));
+                if (!_relays.Any(relay => relay.HasToRecord)) await _shipped.WaitAsync(cancellationToken);
+                await Task.Delay(RecordPeriod, _runtime.Time, cancellationToken);
+                // All at once, so that they share the store's flushes.
+                await Task.WhenAll(_relays.Select(relay => relay.RecordAsync(cancellationToken)));
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {

@@ -1,4 +1,3 @@
-using System.Numerics;
 using ActiveActive.Protocol.Replication;
 using Microsoft.Extensions.Logging;
 using Orleans.Streams;
@@ -18,12 +17,18 @@ internal sealed partial class ShippingLane(
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     private readonly WakeSignal _signal = new();
-    private readonly ShippingPace _pace = new(runtime.Options.ShipInterval);
+    private readonly ShippingPace _pace = new(runtime.Options.ShipInterval, runtime.Options.BusyShipInterval);
     private readonly HubRoom _room = new();
     private int _largest;
+    private int _writes;
+    private bool _hasBacklog;
 
     /// <summary>One of the partitions has something to ship.</summary>
-    public void Wake() => _signal.Wake();
+    public void Wake()
+    {
+        Interlocked.Increment(ref _writes);
+        _signal.Wake();
+    }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -34,12 +39,10 @@ internal sealed partial class ShippingLane(
             try
             {
                 await _signal.WaitAsync(cancellationToken);
-                while (true)
+                while (await ShipAsync(underWay, cancellationToken))
                 {
-                    var began = runtime.Time.GetTimestamp();
-                    if (!await ShipAsync(underWay, cancellationToken)) break;
                     underWay.Clear();
-                    var rest = _pace.RestAfter(runtime.Time.GetElapsedTime(began), runtime.Time.GetUtcNow());
+                    var rest = _pace.RestAfter(Interlocked.Exchange(ref _writes, 0), _hasBacklog, runtime.Time.GetUtcNow());
                     if (rest > TimeSpan.Zero) await Task.Delay(rest, runtime.Time, cancellationToken);
                 }
 
@@ -73,6 +76,7 @@ internal sealed partial class ShippingLane(
         var shipments = new List<PartitionShipment>();
         List<Task>? reserving = null;
         var bytes = 0;
+        _hasBacklog = false;
         foreach (var relay in relays)
         {
             if (bytes >= runtime.Options.ShipBatchBytes) break;
@@ -82,12 +86,15 @@ internal sealed partial class ShippingLane(
             if (step.Kind == OutboxStepKind.ReserveNumbers)
             {
                 (reserving ??= []).Add(relay.ReserveAsync(cancellationToken));
+                _hasBacklog = true;
                 continue;
             }
 
             var shipment = await relay.TakeAsync(step.Grains, runtime.Options.ShipBatchBytes - bytes, _room, cancellationToken);
             bytes += shipment.Bytes;
             shipments.Add(shipment);
+            _hasBacklog |= step.Grains.Count == runtime.Options.ShipBatchSize || shipment.Later.Count > 0
+                || bytes >= runtime.Options.ShipBatchBytes;
         }
 
         try
@@ -128,39 +135,6 @@ internal sealed partial class ShippingLane(
 
     [LoggerMessage(2, LogLevel.Warning, "partition {HubPartition} of the local hub: {Depth} grains are waiting to be shipped: {Reason}")]
     private static partial void LogNotShipped(ILogger logger, int hubPartition, int depth, string reason);
-}
-
-/// <summary>
-/// How long a lane rests after a shipment; usually not at all. When load makes shipments much slower than they can be, a site's lanes rest
-/// until the same moments, so more is sent, received and applied together, which is cheaper for all.
-/// </summary>
-/// <param name="least">The configured minimum (<see cref="ReplicationOptions.ShipInterval"/>).</param>
-internal sealed class ShippingPace(TimeSpan least)
-{
-    private static readonly TimeSpan Fast = TimeSpan.FromMilliseconds(4);
-
-    /// <summary>Cap on a measured duration: one slow shipment says little about the load, and should not delay the next.</summary>
-    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(16);
-
-    private TimeSpan _usual;
-    private TimeSpan _fastest = TimeSpan.MaxValue;
-
-    /// <summary>The rest after a shipment of this duration that just ended.</summary>
-    public TimeSpan RestAfter(TimeSpan took, DateTimeOffset now)
-    {
-        if (took < _fastest) _fastest = took;
-        _usual += ((took < Slow ? took : Slow) - _usual) / 8;
-        // A distant hub does not mean load.
-        var isBusy = _usual > Fast && _usual / 3 > _fastest;
-        var rest = isBusy ? UntilNext(PeriodOf(4 * _usual), now) : TimeSpan.Zero;
-        return rest > least ? rest : least;
-    }
-
-    /// <summary>A power of two, so that lanes with different paces align too.</summary>
-    private static long PeriodOf(TimeSpan span) => (long)BitOperations.RoundUpToPowerOf2((ulong)span.TotalMilliseconds);
-
-    private static TimeSpan UntilNext(long period, DateTimeOffset now) =>
-        TimeSpan.FromMilliseconds(period - (now.ToUnixTimeMilliseconds() % period));
 }
 
 /// <summary>

@@ -1,55 +1,42 @@
-using ActiveActive.Replication;
+using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Tests.Replicated;
 
-/// <summary>Events ship immediately while that is fast, and in batches under load.</summary>
+/// <summary>Events ship immediately while they are few, and in batches under load.</summary>
 public sealed class ShippingPaceTests
 {
     private static readonly DateTimeOffset Begin = DateTimeOffset.UnixEpoch + TimeSpan.FromDays(20_000);
 
-    [Fact]
-    public void Shipments_AreFast_NothingWaits() =>
-        Assert.All(Rests(least: 0, [2, 3, 900, 2, 4, 3]), rest => Assert.Equal(0, rest)); // one slow shipment is no load
+    [Theory]
+    [InlineData(3, 0, 128, 0)]
+    [InlineData(6, 0, 128, 64)]
+    [InlineData(9, 0, 128, 128)]
+    [InlineData(9_000, 0, 128, 128)]
+    [InlineData(9_000, 0, 0, 0)]
+    [InlineData(3, 50, 128, 50)]
+    [InlineData(9, 500, 128, 500)]
+    public void Rest_AtASteadyRate_FollowsItAndTheSettings(int writesIn128Ms, int least, int busy, int expected) =>
+        Assert.Equal(Ms(expected), Steady(writesIn128Ms, least, busy).RestAfter(writesIn128Ms, hasBacklog: false, Begin));
 
     [Fact]
-    public void Hub_IsFarAway_NothingWaits() =>
-        Assert.All(Rests(least: 0, [12, .. Enumerable.Repeat(15, 50)]), rest => Assert.Equal(0, rest));
+    public void Backlog_UnderLoad_DoesNotWait() => Assert.Equal(TimeSpan.Zero, Steady(900).RestAfter(900, hasBacklog: true, Begin));
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(-3_600)]
+    public void Write_LongAfterTheLoadOrWithTheClockSetBack_DoesNotWait(int seconds) =>
+        Assert.Equal(TimeSpan.Zero, Steady(900).RestAfter(1, hasBacklog: false, Begin.AddSeconds(seconds)));
 
     [Fact]
-    public void Shipments_AreSlowerThanTheyCanBe_MoreAndMoreGoesOutTogether()
+    public void Lanes_ThatFinishAtDifferentTimes_GoOnTogether() => Assert.All(
+        Enumerable.Range(0, 120), late => Assert.Equal(Ms(128 - late), Steady(900).RestAfter(900, hasBacklog: false, Begin + Ms(late))));
+
+    private static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
+
+    private static ShippingPace Steady(int writes, int least = 0, int busy = 128)
     {
-        var rests = Rests(least: 0, [2, .. Enumerable.Repeat(7, 49), .. Enumerable.Repeat(900, 50), .. Enumerable.Repeat(2, 50)]);
-
-        Assert.Equal((0, 32, 64, 0), (rests[0], rests[49], rests[99], rests[149]));
-        Assert.Equal(rests[..100].Order(), rests[..100]);
-    }
-
-    [Fact]
-    public void Lanes_OfUnlikePaceThatRest_GoOnAtTheSameMoments()
-    {
-        var (slow, slower) = (Busy(7), Busy(900));
-
-        for (var at = Begin; at < Begin + TimeSpan.FromMilliseconds(64); at += TimeSpan.FromMilliseconds(1))
-        {
-            Assert.Equal(0, (at + slow.RestAfter(TimeSpan.FromMilliseconds(7), at) - Begin).TotalMilliseconds % 32);
-            Assert.Equal(0, (at + slower.RestAfter(TimeSpan.FromMilliseconds(900), at) - Begin).TotalMilliseconds % 64);
-        }
-    }
-
-    [Fact]
-    public void Interval_IsSet_IsKeptInAnyCase() =>
-        Assert.Equal((50, 64), (Rests(least: 50, [2])[0], Rests(least: 50, [2, .. Enumerable.Repeat(900, 50)])[^1]));
-
-    private static ShippingPace Busy(int took)
-    {
-        var pace = new ShippingPace(TimeSpan.Zero);
-        foreach (var ms in Enumerable.Repeat(took, 50).Prepend(2)) pace.RestAfter(TimeSpan.FromMilliseconds(ms), Begin);
+        var pace = new ShippingPace(Ms(least), Ms(busy));
+        for (var turn = -100; turn < 0; turn++) pace.RestAfter(writes, hasBacklog: false, Begin + Ms(128 * turn));
         return pace;
-    }
-
-    private static double[] Rests(int least, int[] took)
-    {
-        var pace = new ShippingPace(TimeSpan.FromMilliseconds(least));
-        return [.. took.Select(ms => pace.RestAfter(TimeSpan.FromMilliseconds(ms), Begin).TotalMilliseconds)];
     }
 }
