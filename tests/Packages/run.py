@@ -13,7 +13,6 @@ import argparse
 import json
 import os
 import re
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -316,9 +315,6 @@ def with_lean_packages(reader: Reader, feed: Path) -> None:
 def with_sources(reader: Reader, _: Path) -> None:
     folder = reader.folder
     reader.run(f"git init -q . && git -c protocol.file.allow=always submodule add -q file://{PROJECT} ActiveActive.Orleans")
-    # The packages' own code, compiled ahead, is the same everywhere.
-    if (PROJECT / "artifacts/precompiled").exists():
-        shutil.copytree(PROJECT / "artifacts/precompiled", folder / "ActiveActive.Orleans/artifacts/precompiled")
     follow(reader, lambda line: line)
 
 
