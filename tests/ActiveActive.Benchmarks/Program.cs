@@ -4,6 +4,7 @@ using ActiveActive.Benchmarks.EventHubs;
 using ActiveActive.Benchmarks.Events;
 using ActiveActive.Benchmarks.Hosting;
 using ActiveActive.Benchmarks.Method;
+using ActiveActive.Benchmarks.Peer;
 using ActiveActive.Benchmarks.Replicated;
 using ActiveActive.Benchmarks.Routing;
 using ActiveActive.Benchmarks.SiteLink;
@@ -41,7 +42,7 @@ var ids = new Option<int?>("--ids")
 ids.Validators.Add(r => { if (r.GetValueOrDefault<int?>() is < 10_000 or > 1_000_000_000) r.AddError("--ids is 10000 to 1000000000"); });
 var siloSettings = new Option<string[]>("--silo-setting")
 {
-    Description = "b16: a setting of the world's silos, KEY=VALUE, e.g. Replication:ShipInterval=00:00:00.1; may be given again",
+    Description = "b16, peer: a setting of the world's silos, KEY=VALUE, e.g. Replication:ShipInterval=00:00:00.1; may be given again",
     Recursive = true
 };
 inFlight.Validators.Add(r => { if (r.GetValueOrDefault<int?>() is < 1 or > 4096) r.AddError("--in-flight is 1 to 4096"); });
@@ -84,6 +85,8 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("b14", "pause of strong writes when the owner's site is killed, and when it hands over as planned", FailOverBenchmark.RunAsync),
     ("b16", "replicated and strong writes over plain [PersistentState] writes through the gateway of a "
         + "whole world, on both profiles", WorldWriteBenchmark.RunAsync),
+    ("writes", "the first part of b16 alone, on the services profile", WorldWriteBenchmark.OnServicesAsync),
+    ("peer", "replicated writes over those of Akka.NET Distributed Data, through the gateway and from the silo", PeerBenchmark.RunAsync),
     ("b17", "a transfer in one transaction over two strong writes in a whole world, beside Orleans' own transactions",
         TransactionBenchmark.RunAsync),
     ("idle", "processor and memory of a whole world that nobody calls, minute by minute", WorldLifeBenchmark.IdleAsync),
@@ -122,7 +125,8 @@ var all = new Command("all", "every benchmark in turn, but for growth");
 all.SetAction(async (parsed, _) =>
 {
     var worst = 0;
-    foreach (var benchmark in benchmarks.Where(b => b.Name is not ("router" or "gateway-http" or "b3" or "b45" or "b6" or "growth")))
+    foreach (var benchmark in benchmarks.Where(b => b.Name is not
+        ("writes" or "router" or "gateway-http" or "b3" or "b45" or "b6" or "growth")))
         worst = Math.Max(worst, await RunAsync(parsed, benchmark.Name, benchmark.Run));
     return worst;
 });
@@ -162,6 +166,19 @@ var bank = new Command("orleans-bank", "Orleans' own transactions in a benchmark
 bank.Hidden = true;
 bank.SetAction((parsed, stop) => OrleansBank.ServeAsync(parsed.GetValue(redis)!, stop));
 root.Add(bank);
+
+var file = new Option<string>("--file") { Required = true };
+var counterSilo = new Command("counter-silo", "a silo that answers HTTP in a benchmark") { file };
+counterSilo.Hidden = true;
+counterSilo.SetAction((parsed, stop) => CounterSilo.ServeAsync(parsed.GetValue(file)!, stop));
+root.Add(counterSilo);
+
+var port = new Option<int>("--port") { Required = true };
+var seedPort = new Option<int>("--seed-port") { Required = true };
+var akka = new Command("akka-site", "a site of the peer in a benchmark") { port, seedPort, file };
+akka.Hidden = true;
+akka.SetAction((parsed, stop) => AkkaSite.ServeAsync(parsed.GetValue(port), parsed.GetValue(seedPort), parsed.GetValue(file)!, stop));
+root.Add(akka);
 
 var strongSite = new Option<string>("--site") { Required = true };
 var link = new Option<string>("--link") { Required = true };

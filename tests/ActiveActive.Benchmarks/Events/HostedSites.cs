@@ -49,11 +49,9 @@ internal sealed class HostedSites : IAsyncDisposable
 
     private Task StartSilosAsync(string data)
     {
-        foreach (var file in Directory.GetFiles(Path.Combine(data, "silos"), "*.env").Order(StringComparer.Ordinal))
+        foreach (var file in BenchmarkWorld.SiloFiles(data))
         {
-            var builder = WebApplication.CreateSlimBuilder();
-            builder.Configuration.AddInMemoryCollection(File.ReadLines(file).Select(line => line.Split('=', 2))
-                .ToDictionary(pair => pair[0].Replace("__", ":", StringComparison.Ordinal), string? (pair) => pair[1]));
+            var builder = BenchmarkWorld.SiloBuilder(file);
             builder.Services.AddSingleton(Deliveries);
             builder.AddActiveActiveSilo(silo => silo.AddLogStorageBasedLogConsistencyProvider()
                 .AddMemoryStreams(Streams, streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)));

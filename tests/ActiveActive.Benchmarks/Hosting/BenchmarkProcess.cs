@@ -19,10 +19,18 @@ internal sealed class BenchmarkProcess : IDisposable
     public string Answer { get; }
 
     /// <summary>Starts a role and waits until it is ready.</summary>
-    public static async Task<BenchmarkProcess> StartAsync(params string[] arguments)
+    public static Task<BenchmarkProcess> StartAsync(params string[] arguments) => StartAsync(new Dictionary<string, string>(), arguments);
+
+    /// <summary>The same with further environment variables.</summary>
+    public static async Task<BenchmarkProcess> StartAsync(IReadOnlyDictionary<string, string> variables, params string[] arguments)
     {
-        var process = Process.Start(
-            new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        var start = new ProcessStartInfo("dotnet", [typeof(BenchmarkProcess).Assembly.Location, .. arguments])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+        foreach (var (name, value) in variables) start.Environment[name] = value;
+        var process = Process.Start(start)!;
         while (await process.StandardOutput.ReadLineAsync() is { } line)
             if (line.StartsWith(Ready, StringComparison.Ordinal)) return new BenchmarkProcess(process, line[Ready.Length..]);
         throw new InvalidOperationException($"the benchmark's {arguments[0]} ended before it was ready");

@@ -21,7 +21,10 @@ internal sealed class PairedRun(SliceRunner runner, int pairs, int seed)
         // Thrown away, so that tiered compilation is through: it takes seconds, in every process of the measurement, and they would be
         // charged to whatever runs meanwhile.
         foreach (var variant in line.Skip(1))
+        {
+            progress($"warms up: {variant.Name}");
             for (var warm = TimeSpan.Zero; warm < WarmUp; warm += runner.Length) await runner.RunAsync(variant);
+        }
 
         var slices = new List<Slice[]>();
         int[] order = [];

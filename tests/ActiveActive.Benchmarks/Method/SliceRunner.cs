@@ -7,21 +7,33 @@ namespace ActiveActive.Benchmarks.Method;
 /// </summary>
 internal sealed class SliceRunner(int callers, TimeSpan length, IReadOnlyList<Process> others)
 {
-    public TimeSpan Length => length;
+    /// <summary>
+    /// How long the callers work before a slice counts. For work that operations leave for later: the last slice's ends in that time, and
+    /// as much falls into this slice as falls out of it.
+    /// </summary>
+    public TimeSpan Lead { get; init; }
+
+    public TimeSpan Length => Lead + length;
 
     public async Task<Slice> RunAsync(Variant variant)
     {
         variant.Prepare?.Invoke();
-        var cpu = Cpu();
+        if (Lead > TimeSpan.Zero) await CallAsync(variant, Lead);
+        var cpu = Cpu(variant);
         var allocated = GC.GetTotalAllocatedBytes();
         var start = Stopwatch.GetTimestamp();
-        var end = start + (long)(length.TotalSeconds * Stopwatch.Frequency);
-        var counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(() => CallAsync(variant.Operation, end))));
+        var counts = await CallAsync(variant, length);
         var elapsed = Stopwatch.GetElapsedTime(start);
         if (variant.Drain is { } drain) await drain();
         return new Slice(
-            counts.Sum(), elapsed.TotalSeconds, [.. Cpu().Zip(cpu, (after, before) => after - before)],
+            counts.Sum(), elapsed.TotalSeconds, [.. Cpu(variant).Zip(cpu, (after, before) => after - before)],
             GC.GetTotalAllocatedBytes() - allocated);
+    }
+
+    private Task<long[]> CallAsync(Variant variant, TimeSpan time)
+    {
+        var end = Stopwatch.GetTimestamp() + (long)(time.TotalSeconds * Stopwatch.Frequency);
+        return Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(() => CallAsync(variant.Operation, end))));
     }
 
     private static async Task<long> CallAsync(Func<Task> operation, long end)
@@ -36,8 +48,9 @@ internal sealed class SliceRunner(int callers, TimeSpan length, IReadOnlyList<Pr
         return count;
     }
 
-    private double[] Cpu()
+    private double[] Cpu(Variant variant)
     {
+        if (variant.Processes is { } own) return [own.Sum(Cpu)];
         using var self = Process.GetCurrentProcess();
         return [self.TotalProcessorTime.TotalSeconds, .. others.Select(Cpu)];
     }

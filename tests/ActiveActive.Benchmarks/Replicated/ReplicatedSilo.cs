@@ -29,7 +29,9 @@ internal static class ReplicatedSilo
     /// <param name="redis">Connection string of the own store.</param>
     /// <param name="hub">Address of the own hub, or its connection string.</param>
     /// <param name="otherHub">That of the other site's hub.</param>
-    public static async Task<IHost> StartAsync(string site, string redis, string hub, string otherHub)
+    /// <param name="configure">Further settings.</param>
+    public static async Task<IHost> StartAsync(
+        string site, string redis, string hub, string otherHub, Action<ReplicationOptions>? configure = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddSingleton<ISiteIdentity>(new Identity(SiteId.Parse(site)));
@@ -40,7 +42,7 @@ internal static class ReplicatedSilo
         {
             var (siloPort, gatewayPort) = FreePorts();
             silo.UseLocalhostClustering(siloPort, gatewayPort, serviceId: Connect.ServiceId, clusterId: site);
-            Replicate(silo, site, redis, hub, otherHub, _ => { });
+            Replicate(silo, site, redis, hub, otherHub, options => configure?.Invoke(options));
             silo.AddRedisGrainStorage(PlainStorage);
             silo.Services.AddOptions<RedisStorageOptions>(PlainStorage).Configure<OrleansGrainStorageSerializer>((storage, serializer) =>
                 (storage.ConfigurationOptions, storage.GrainStorageSerializer) = (StoreConnectionString.Parse(redis), serializer));

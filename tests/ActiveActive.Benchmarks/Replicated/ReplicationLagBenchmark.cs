@@ -25,7 +25,8 @@ internal static class ReplicationLagBenchmark
         var (hubA, hubB) = options.OverAmqp
             ? (services.HubA.ConnectionString, services.HubB.ConnectionString) : (services.HubA.Address, services.HubB.Address);
         using var far = await ReplicatedSilo.StartAsync("b", services.StoreB.Connection, hubB, hubA);
-        using var home = await ReplicatedSilo.StartAsync("a", services.StoreA.Connection, hubA, hubB);
+        using var home = await ReplicatedSilo.StartAsync(
+            "a", services.StoreA.Connection, hubA, hubB, replication => replication.BusyShipInterval = TimeSpan.Zero);
         var factory = home.Services.GetRequiredService<IGrainFactory>();
         var grains = Enumerable.Range(0, Grains).Select(i => factory.GetGrain<IReplicatedValueGrain>(i)).ToArray();
         Task SendRaw(long number, byte[] payload) => raw.SendAsync((int)(number % Partitions), payload);

@@ -9,7 +9,7 @@ namespace ActiveActive.Benchmarks.Worlds;
 /// <summary>The local world as its users start it, with every process in it.</summary>
 internal sealed class BenchmarkWorld : IDisposable
 {
-    private static readonly TimeSpan StartsWithin = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan StartsWithin = TimeSpan.FromMinutes(6);
 
     private readonly Process _launcher;
     private readonly string _folder;
@@ -20,8 +20,8 @@ internal sealed class BenchmarkWorld : IDisposable
         Gateways = [.. world.Gateways.Select(g => new Uri(g.Endpoint))];
         (Home, Store) = (world.Gateways[0].Site, world.Stores[0].Endpoint);
         Stores = [.. world.Stores.Where(store => store.Name.StartsWith("store-", StringComparison.Ordinal))];
-        Processes = [.. world.Silos.Concat(world.Gateways).Concat(world.Stores).Concat(world.Arbiters).Select(p => p.Pid).OfType<int>()
-            .Select(Process.GetProcessById)];
+        Processes = [.. world.Silos.Concat(world.Gateways).Concat(world.Stores).Concat(world.Arbiters).Concat(world.Hubs)
+            .Select(p => p.Pid).OfType<int>().Select(Process.GetProcessById)];
     }
 
     /// <summary>Where callers go: the gateway of <see cref="Home"/>.</summary>
@@ -42,7 +42,7 @@ internal sealed class BenchmarkWorld : IDisposable
     /// <summary>Its data folder.</summary>
     public string Data => Path.Combine(_folder, "world");
 
-    /// <summary>What does the work: silos, gateways, stores and arbiter.</summary>
+    /// <summary>What does the work: silos, gateways, stores, arbiter and hubs.</summary>
     public IReadOnlyList<Process> Processes { get; }
 
     /// <summary>Starts one and waits until every silo takes part, every group has an owner, and nothing is left to be exchanged.</summary>
@@ -102,6 +102,19 @@ internal sealed class BenchmarkWorld : IDisposable
         var asked = DateTimeOffset.UtcNow;
         while ((await Admin.GetReplicationAsync(default)).Sites.Any(
             s => s.Report is not { LostIfDied: { Total: 0, IsComplete: true } } report || report.At < asked)) await Task.Delay(100);
+    }
+
+    /// <summary>With <c>--own-silos</c>: the files with each silo's settings, those of site a first.</summary>
+    public static IEnumerable<string> SiloFiles(string data) =>
+        Directory.GetFiles(Path.Combine(data, "silos"), "*.env").Order(StringComparer.Ordinal);
+
+    /// <summary>An application with the settings of such a file.</summary>
+    public static WebApplicationBuilder SiloBuilder(string file)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Configuration.AddInMemoryCollection(File.ReadLines(file).Select(line => line.Split('=', 2))
+            .ToDictionary(pair => pair[0].Replace("__", ":", StringComparison.Ordinal), string? (pair) => pair[1]));
+        return builder;
     }
 
     /// <summary>A new client of <see cref="Gateway"/>.</summary>

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using ActiveActive.Benchmarks.Method;
+using ActiveActive.Replication;
 
 namespace ActiveActive.Benchmarks.Worlds;
 
@@ -18,30 +19,38 @@ internal static class WorldWriteBenchmark
 
     /// <summary>Both profiles, one after the other.</summary>
     public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress) =>
-        [.. await RunAsync("services", options, progress), .. await RunAsync("embedded", options, progress)];
+        [.. await OnServicesAsync(options, progress), .. await RunAsync("embedded", options, progress)];
+
+    public static Task<IReadOnlyList<Comparison>> OnServicesAsync(BenchmarkOptions options, Action<string> progress) =>
+        RunAsync("services", options, progress);
 
     private static async Task<IReadOnlyList<Comparison>> RunAsync(string profile, BenchmarkOptions options, Action<string> progress)
     {
         progress($"starts a world of profile {profile}");
         using var world = await BenchmarkWorld.StartAsync(profile, options.SiloSettings);
         using var http = world.NewCaller();
+        progress("waits until the last silo has its share");
+        await Task.Delay(new ReplicationOptions().SlowStart);
         var owned = await OwnedAsync(world, http);
-        var plain = Write("plain", http, HttpMethod.Put, "test/plain", [.. Enumerable.Range(0, Keys).Select(k => $"k{k}")], "value");
-        var replicated = Write(
-            "replicated", http, HttpMethod.Post, "test/replicated/counter", [.. Enumerable.Range(0, Keys).Select(k => $"k{k}")],
-            "delta") with
-        { Drain = world.ExchangedAsync };
-        var strong = Write("strong", http, HttpMethod.Put, "test/strong", owned, "value");
-        var run = new PairedRun(new SliceRunner(options.Callers, options.Slice, world.Processes), options.Pairs, options.Seed)
-        {
-            // Each grain's first write, and seventeen processes that compile: replicated writes have their pace after 20 s.
-            WarmUp = TimeSpan.FromSeconds(30),
-        };
-        return await run.RunAsync(
-            plain,
-            [new Candidate($"B16 replicated / plain, {profile}, {options.Callers} callers", replicated, 0.8, 1.0),
-                new Candidate($"B16 strong / plain, {profile}, {options.Callers} callers", strong, 0.6, 0.8)],
+        string[] keys = [.. Enumerable.Range(0, Keys).Select(k => $"k{k}")];
+
+        // Strong entries are trimmed up to three seconds after their commit.
+        var runner = new SliceRunner(options.Callers, options.Slice, world.Processes) { Lead = TimeSpan.FromSeconds(3) };
+        // Each grain's first write, and seventeen processes that compile: replicated writes have their pace after 20 s.
+        return await new PairedRun(runner, options.Pairs, options.Seed) { WarmUp = TimeSpan.FromSeconds(30) }.RunAsync(
+            Write("plain", http, HttpMethod.Put, "test/plain", keys, "value"),
+            [
+                new(Title("replicated"), Write("replicated", http, HttpMethod.Post, "test/replicated/counter", keys, "delta"), 0.8, 1),
+                Strong("own", "the own site", owned),
+                Strong("other", "the other site", [.. keys.Except(owned)]),
+                Strong("both", "both sites", keys),
+            ],
             progress);
+
+        string Title(string kind) => $"B16 {kind} / plain, {profile}, {options.Callers} callers";
+
+        Candidate Strong(string name, string whose, string[] some) =>
+            new(Title($"strong, keys of {whose}"), Write($"strong-{name}", http, HttpMethod.Put, "test/strong", some, "value"), 0.6, 0.8);
     }
 
     /// <summary>Keys that the gateway's own site owns, where a plain grain would be as well.</summary>
