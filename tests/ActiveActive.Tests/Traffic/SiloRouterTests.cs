@@ -74,12 +74,12 @@ public sealed class SiloRouterTests
 internal sealed class Hops
 {
     [NonSerialized]
-    private int _count;
+    private int _readers;
 
     [Id(0)]
     public int Count
     {
-        get => _count;
-        set => _count = value + 1;
+        get => _readers;
+        set => _readers = value + 1;
     }
 }
