@@ -21,11 +21,6 @@ namespace ActiveActive.Operator;
 /// </summary>
 internal sealed class OwnershipCommands
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>How long a request waits for the arbiter to elect a leader.</summary>
-    internal static readonly TimeSpan Election = TimeSpan.FromSeconds(10);
-
     private readonly CommonOptions _common;
     private readonly Option<string?> _arbiter = new(
         "--arbiter")
@@ -96,7 +91,7 @@ internal sealed class OwnershipCommands
         command.SetAction(async (parsed, stop) =>
         {
             using var arbiter = Arbiter(parsed);
-            var groups = await PatientlyAsync(() => arbiter.Register.GroupsAsync(stop), Election, stop).ConfigureAwait(false);
+            var groups = await arbiter.Register.GroupsAsync(stop).ConfigureAwait(false);
             _common.Screen(parsed).Show(
                 new
                 {
@@ -142,7 +137,7 @@ internal sealed class OwnershipCommands
         command.SetAction(async (parsed, stop) =>
         {
             var number = parsed.GetValue(count);
-            using var arbiter = Arbiter(parsed);
+            using var arbiter = Arbiter(parsed, parsed.Time(wait));
             var sites = Access(parsed).AllStores().Select(site => site with
             {
                 CallTimeout = _common.Timeout(parsed),
@@ -150,9 +145,7 @@ internal sealed class OwnershipCommands
                 Partitions = parsed.GetValue(partitions),
             });
             await using var stores = new SiteStores(arbiter.Client, [.. sites], number);
-            var created = await PatientlyAsync(
-                () => new GroupCreation(arbiter.Client, stores.Prepare).RunAsync(number, stop), parsed.Time(wait),
-                stop).ConfigureAwait(false);
+            var created = await new GroupCreation(arbiter.Client, stores.Prepare).RunAsync(number, stop).ConfigureAwait(false);
             _common.Screen(parsed).Show(
                 new { groups = number, created },
                 console => console.Write(
@@ -160,24 +153,6 @@ internal sealed class OwnershipCommands
             return ClientProgram.Ok;
         });
         return command;
-    }
-
-    /// <summary>Members that have just started reject requests until they have elected a leader. The action is safe to retry.</summary>
-    internal static async Task<T> PatientlyAsync<T>(Func<Task<T>> act, TimeSpan patience, CancellationToken cancellationToken)
-    {
-        var began = TimeProvider.System.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return await act().ConfigureAwait(false);
-            }
-            catch (ActiveActiveException error)
-                when (error.Slug == ErrorSlugs.ArbiterUnreachable && TimeProvider.System.GetElapsedTime(began) < patience)
-            {
-                await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-            }
-        }
     }
 
     private Command TakeOver()
@@ -286,7 +261,8 @@ internal sealed class OwnershipCommands
     private Task<StoredGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, OpenArbiter arbiter, CancellationToken stop) =>
         StoredGroupLogs.ConnectAsync(BackupCommands.SiteOf(site.Value, Access(parsed).AllStores()), arbiter.Client, stop);
 
-    private OpenArbiter Arbiter(ParseResult parsed) => new(Access(parsed).Connect(_common.Timeout(parsed)));
+    private OpenArbiter Arbiter(ParseResult parsed, TimeSpan? patience = null) =>
+        new(Access(parsed).Connect(_common.Timeout(parsed), patience));
 
     private OwnershipAccess Access(ParseResult parsed) => new()
     {

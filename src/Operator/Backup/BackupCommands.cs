@@ -112,13 +112,11 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             ?? throw new UsageException($"the store of site {name} is unknown: specify it with --store {name}=CONNECTION.");
     }
 
-    /// <summary>An arbiter that has just started may still be electing a leader.</summary>
+    /// <summary>Fails before any work is done if the arbiter does not answer.</summary>
     private async Task<IArbiter> ConnectAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var arbiter = access(parsed).Connect(common.Timeout(parsed));
-        await OwnershipCommands.PatientlyAsync(
-            () => new OwnershipRegister(arbiter).ListAsync(cancellationToken), OwnershipCommands.Election, cancellationToken)
-            .ConfigureAwait(false);
+        await new OwnershipRegister(arbiter).ListAsync(cancellationToken).ConfigureAwait(false);
         return arbiter;
     }
 

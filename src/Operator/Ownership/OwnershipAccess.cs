@@ -45,8 +45,13 @@ internal sealed class OwnershipAccess
     public required WorldLocator World { get; init; }
 
     /// <summary>A client of the arbiter.</summary>
+    /// <param name="timeout">Of one request.</param>
+    /// <param name="patience">How long a request that is refused waits for a leader.</param>
     /// <exception cref="UsageException">Not found, or misconfigured.</exception>
-    public IArbiter Connect(TimeSpan timeout)
+    public IArbiter Connect(TimeSpan timeout, TimeSpan? patience = null) =>
+        new PatientArbiter(Open(timeout), patience ?? PatientArbiter.DefaultPatience, TimeProvider.System);
+
+    private IArbiter Open(TimeSpan timeout)
     {
         LoadProviders();
         var provider = ArbiterKind is null or "etcd" or "embedded" ? null
@@ -156,7 +161,7 @@ internal sealed class OwnershipAccess
 
     private T Fill<T>(T options, TimeSpan timeout) where T : ArbiterHttpOptions
     {
-        // An operator can wait longer than a silo, so an election does not fail the command.
+        // An operator can wait longer than a silo.
         options.RequestTimeout = timeout;
         options.AttemptTimeout = timeout / 4;
         (options.AuthorityFile, options.CertificateFile, options.PrivateKeyFile) =

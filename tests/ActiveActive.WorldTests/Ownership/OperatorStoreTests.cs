@@ -1,8 +1,13 @@
+using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
+using ActiveActive.Operator;
 using ActiveActive.Operator.Ownership;
+using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using ActiveActive.WorldTests.Stores;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.WorldTests.Ownership;
@@ -64,6 +69,47 @@ public sealed class OperatorStoreTests : IAsyncLifetime
         Assert.Equal([new InSyncMember(B, "b0")], Assert.Single(await register.GroupsAsync(stop)).Record.InSync);
         Assert.Equal(("a0", new Epoch(1005)), await a.ReadAsync(Group, stop));
         Assert.Equal(("b0", new Epoch(1005)), await b.ReadAsync(Group, stop));
+    }
+
+    [Fact]
+    public async Task Create_ArbiterLosesItsLeaderWhileAStoreIsAdmitted_WaitsForTheNext()
+    {
+        if (_a.Missing is not null) Assert.Skip(_a.Missing);
+        var stop = TestContext.Current.CancellationToken;
+        var refused = new ConcurrentDictionary<string, bool>();
+        await using var member = ActiveActive.Tests.StubServer.Create();
+        member.MapPost("/arbiter/{call}", async (EmbeddedArbiterCommand command) =>
+            command.Keys is [var key] && key == OwnershipKeys.Store(A) && refused.TryAdd(key, true)
+                ? Results.StatusCode(StatusCodes.Status421MisdirectedRequest)
+                : Results.Bytes(EmbeddedArbiterProtocol.Encode(await AnswerAsync(command, stop))));
+        await member.StartAsync(stop);
+        var keyFile = Path.Combine(TestFolder.Create(), "key");
+        await File.WriteAllTextAsync(keyFile, new string('k', 32), stop);
+        using var told = new StringWriter();
+
+        var code = await OperatorProgram.RunAsync(
+            [
+                "create", "--groups", "2", "--arbiter-kind", "embedded", "--arbiter", member.Urls.Single(), "--key-file", keyFile,
+                "--store", $"a={_a.ConnectionString}", "--store", $"b={_b.ConnectionString}", "--timeout", "5m", "--wait", "5m",
+            ],
+            told, told, _ => null, stop);
+
+        Assert.True(code == 0, told.ToString());
+        Assert.Single(refused);
+        Assert.Equal(2, (await new OwnershipRegister(_arbiter).GroupsAsync(stop)).Count);
+    }
+
+    private async Task<EmbeddedArbiterAnswer> AnswerAsync(EmbeddedArbiterCommand command, CancellationToken stop)
+    {
+        if (command.Writes is not null)
+        {
+            var commit = await _arbiter.CommitAsync(command.ToTransaction(), stop);
+            return new(
+                commit.Status == ArbiterCommitStatus.Committed, commit.Revision.Value, [.. commit.Current.Select(EmbeddedArbiterEntry.Of)]);
+        }
+
+        var read = await (command.Keys is { } keys ? _arbiter.ReadAsync(keys, stop) : _arbiter.ListAsync(command.Prefix!, stop));
+        return new(true, read.Revision.Value, [.. read.Entries.Select(EmbeddedArbiterEntry.Of)]);
     }
 
     private static Task<StoredGroupLogs> ConnectAsync(SiteId site, StoreProcess store) =>
