@@ -22,11 +22,11 @@ public static class ActiveActiveSilo
     public static WebApplicationBuilder AddActiveActiveSilo(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        SiloSettings? settings = null;
-        StartMistakes.Tell(error => settings is null ? null : StartFailure.Explain(error, settings));
+        StartMistakes.Tell(static _ => null);
         var memory = LoneSite.IsMeant(builder.Configuration) ? LoneSite.Add(builder.Services) : null;
         var mayHaveMembers = configure is not null || builder.Configuration.GetSection("Orleans:Clustering").Exists();
-        settings = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
+        var settings = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
+        ExplainFailures(settings);
         // Ahead of ours, the application's filters would also run where a call is only forwarded.
         var filters = builder.Services.Where(service => service.ServiceType == typeof(IIncomingGrainCallFilter)).ToList();
         filters.ForEach(filter => builder.Services.Remove(filter));
@@ -41,6 +41,9 @@ public static class ActiveActiveSilo
         builder.Services.RequireMembership();
         return builder;
     }
+
+    /// <summary>The explanation lasts as long as the process, so its closure must not be one that also holds the application.</summary>
+    private static void ExplainFailures(SiloSettings settings) => StartMistakes.Tell(error => StartFailure.Explain(error, settings));
 
     /// <summary>
     /// Turns failed grain calls into problem documents (RFC 9457). <c>type</c> identifies the failure, and <c>outcome</c> says whether the
