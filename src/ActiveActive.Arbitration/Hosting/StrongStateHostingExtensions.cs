@@ -38,6 +38,7 @@ public static class StrongStateHostingExtensions
         services.TryAddSingleton<StrongDiagnostics>();
         services.TryAddSingleton<IStrongStateCodec, JsonStrongStateCodec>();
         services.TryAddSingleton<StrongStateRuntime>();
+        services.TryAddSingleton<ISiteList>(provider => provider.GetRequiredService<StrongStateRuntime>().Engine.Sites);
         services.TryAddSingleton<IGroupOwnership>(provider => provider.GetRequiredService<StrongStateRuntime>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StrongStateRuntime>());
         services.TryAddSingleton<StrongReminders>();

@@ -25,7 +25,8 @@ internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHeal
                     $"{snapshot.Groups.Count} groups are recorded and Strong:Groups is {runtime.Groups}: create "
                     + $"them, or correct the option."));
         var nobody = snapshot.Groups.Count(g => !g.IsOwnerLive);
-        var single = snapshot.Groups.Count(g => g.InSync.Count < runtime.Engine.Options.Sites.Count);
+        var members = runtime.Engine.Reports.CountMembers();
+        var single = snapshot.Groups.Count(g => g.InSync.Count < members);
         return Task.FromResult(nobody + single == 0
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Degraded($"{nobody} groups have no live owner, {single} lack a store in their in-sync set."));

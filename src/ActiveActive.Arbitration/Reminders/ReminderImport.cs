@@ -24,7 +24,9 @@ internal sealed partial class ReminderImport(
     private readonly Lock _gate = new();
     private long? _warnedAt;
 
-    private IList<SiteId> Sites => runtime.Engine.Options.Sites;
+    /// <summary>Fixed at the first hold: an import that has ended would not start again for a site that is added later.</summary>
+    private IList<SiteId> Sites => field ??=
+        [.. runtime.Engine.Sites.PastAndPresent(runtime.Engine.Options.Sites.Where(site => site != runtime.Site)), runtime.Site];
 
     private TimeProvider Clock => runtime.Engine.Clock;
 

@@ -27,6 +27,9 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     /// <summary>The local store, unless it is an application's own, which knows only format 1.</summary>
     public ICellStore? OwnCells { get; } = own as ICellStore;
 
+    /// <summary>Whether the link to another site is up.</summary>
+    public bool IsConnected(SiteId site) => link?.Peers.Any(peer => peer.Site == site && peer.Status.IsConnected) == true;
+
     /// <inheritdoc cref="ICellStore.ExecuteAsync"/>
     public async Task<CellStanding?> ExecuteAsync(
         SiteId site, GroupId group, StoreHolder holder, CellRequest request, TimeSpan deadline, CancellationToken cancellationToken) =>
@@ -213,5 +216,5 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         .ConfigureAwait(false));
 
     private ISiteLinkPeer Peer(SiteId site) =>
-        (link ?? throw new InvalidOperationException($"site {site} cannot be reached without a site link.")).GetPeer(site);
+        (link ?? throw new SiteUnavailableException($"site {site} cannot be reached without a site link.")).GetPeer(site);
 }

@@ -38,6 +38,7 @@ internal sealed partial class OwnershipEngine : IDisposable
             (options, site, silo, stores, time, metrics, diagnostics, logger);
         _started = time.GetTimestamp();
         Format = new(this, arbiter, logger);
+        Sites = new(this, arbiter);
         _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
         _ownership = CreateOwnership();
         (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
@@ -55,6 +56,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     public StrongMetrics Metrics { get; }
     public GroupStores Stores { get; }
     public StrongFormat Format { get; }
+    public SiteList Sites { get; }
     public TransactionRuntime Transactions { get; }
     public Outboxes Outboxes { get; }
     public required Action<GroupId> Rebalance { private get; init; }

@@ -28,7 +28,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         meter.CreateObservableGauge(
             "activeactive.strong.groups.serving", () => Count(static g => g.IsServing), "{group}", "Groups this silo serves.");
         meter.CreateObservableGauge(
-            "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < engine.Options.Sites.Count), "{group}",
+            "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < engine.Machine.Members.Count), "{group}",
             "Groups this silo holds whose in-sync set lacks a site.");
         meter.CreateObservableGauge(
             "activeactive.strong.groups.unowned", CountUnowned, "{group}",
@@ -56,6 +56,12 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
                 TakeOvers = engine.Machine.TakeOvers,
             };
         }
+    }
+
+    /// <summary>How many stores a whole in-sync set has.</summary>
+    public int CountMembers()
+    {
+        lock (engine.Gate) return engine.Machine.Members.Count;
     }
 
     /// <summary>What is recorded of one group; null when none is.</summary>

@@ -34,11 +34,14 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             LogArbiterSilent(logger, "a read", read.Reason);
         }
 
+        ListedSites? sites = null;
         engine.Step(now =>
         {
             ownership.OnRead(request, read, now);
             engine.Locator.TellArrivals(now);
+            sites = ownership.ListedSites;
         });
+        if (read.IsAvailable) engine.Sites.OnListed(sites);
         engine.Format.OnListed(read.IsAvailable);
         engine.Locator.OnListed();
     }

@@ -23,6 +23,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly StrongDiagnostics _diagnostics;
+    private readonly SiteAdmission _admission;
     private readonly CancellationTokenSource _stopping = new();
     private Task? _loops;
     private volatile Task? _leaving;
@@ -61,6 +62,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), time))];
         Activations = groups.ToFrozenDictionary(group => group.Id);
         HandOvers = new(Engine, groups, logger);
+        _admission = new(Engine, logger);
     }
 
     public OwnershipEngine Engine { get; }
@@ -113,6 +115,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer)
     {
+        // Before the stores are touched: a silo that is refused leaves no trace.
+        observer.Subscribe(nameof(SiteAdmission), ServiceLifecycleStage.RuntimeStorageServices - 1, _admission.CheckSitesAsync);
         // Before the silo can host a grain: an unsuitable store fails startup.
         // Several stores are first told apart by replicated state, so that one with a wrong number is not marked as new.
         observer.Subscribe(
@@ -136,7 +140,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     {
         try
         {
-            await store.ProbeAsync(Engine.Silo, cancellationToken).ConfigureAwait(false);
+            await _admission.ProbeAsync(store, cancellationToken).ConfigureAwait(false);
         }
         catch (StrongStoreRefusedException)
         {

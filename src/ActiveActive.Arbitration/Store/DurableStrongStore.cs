@@ -19,6 +19,8 @@ internal sealed partial class DurableStrongStore(
     private Task<IStrongData>? _connecting;
     private volatile IStrongData? _connection;
 
+    public StrongStoreAdmission Admission => admission;
+
     /// <summary>A site's store of the kind that the options name, with random names for its incarnations.</summary>
     public static DurableStrongStore Open(
         ScriptedStoreOptions options, string serviceId, SiteId site, int groups, IArbiter arbiter, ILogger logger, int number = 0) => new(

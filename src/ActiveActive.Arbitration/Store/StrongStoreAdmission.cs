@@ -32,6 +32,12 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
     /// <summary>Whether the last attempt failed for lack of an arbiter, which is no fault of the store.</summary>
     public bool IsArbiterSilent { get; private set; }
 
+    /// <summary>Whether a store without the recorded mark is refused, where it would otherwise begin a new incarnation.</summary>
+    internal bool NeedsMark { get; set; }
+
+    /// <summary>Whether that has happened.</summary>
+    internal bool LackedMark { get; set; }
+
     /// <summary>Forces the store into a new incarnation: it has lost acknowledged data.</summary>
     internal void Condemn(string life) => _damaged = life;
 
@@ -64,6 +70,12 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
             var mark = await store.ReadAsync().ConfigureAwait(false);
             if (mark.Length > 0 && StoreNumbers.Of(mark) != Number)
                 return $"it is store {StoreNumbers.Of(mark)} of a site, and was given as store {Number}: check the connection strings.";
+            if (NeedsMark && recorded is { IsSettled: true } && mark != recorded.Incarnation)
+            {
+                LackedMark = true;
+                return $"it is not the store that the arbiter has recorded for site {site}.";
+            }
+
             long? probes = recorded?.Probe is { } probe ? await store.CountProbesAsync(probe.Silo).ConfigureAwait(false) : null;
             var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, StoreNumbers.Name(mint(), Number));
             if (recorded is { IsFormatTwo: true }) judged = judged with { IsFormatTwo = true };

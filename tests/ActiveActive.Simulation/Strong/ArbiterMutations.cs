@@ -40,11 +40,21 @@ internal sealed class ArbiterMutations(StrongSimulation simulation, SiteId site,
     {
         if (simulation.Options.Mutant == Mutant.TakeOverUnasked && entry.Key == OwnershipKeys.TakeOvers)
             return entry with { Value = OwnershipRecords.Encode(TakeOverRule.Initial) };
+        if (simulation.Options.Mutant == Mutant.TakeOverKeepsThirdSiteUnasked && entry.Exists
+            && OwnershipKeys.TryParseGroup(entry.Key, out _)) return WithThirdSites(entry);
         if (simulation.Options.Mutant != Mutant.TakeOverFromOutside || !entry.Exists || !OwnershipKeys.TryParseGroup(entry.Key, out _))
             return entry;
         var record = OwnershipRecords.DecodeGroup(entry.Value.Span);
         return record.Holder?.Site == site || record.InSync.Any(m => m.Site == site)
             ? entry
             : entry with { Value = OwnershipRecords.Encode(record with { InSync = [.. record.InSync, simulation.Store(site).Member] }) };
+    }
+
+    private ArbiterEntry WithThirdSites(ArbiterEntry entry)
+    {
+        var record = OwnershipRecords.DecodeGroup(entry.Value.Span);
+        if (record.Holder is not { } holder || holder.Site == site) return entry;
+        var thirds = simulation.Sites.Except([site, .. record.InSync.Select(m => m.Site)]).Select(third => simulation.Store(third).Member);
+        return entry with { Value = OwnershipRecords.Encode(record with { InSync = [.. record.InSync, .. thirds] }) };
     }
 }

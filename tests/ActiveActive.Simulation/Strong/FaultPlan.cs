@@ -39,13 +39,19 @@ internal sealed class FaultPlan(StrongSimulation simulation)
             // Mostly what makes a store return: it misses writes, or goes its own way.
             var chosen = new GroupId(_world.Random.Next(simulation.Options.Groups));
             var inSync = simulation.Invariants.Record(chosen).InSync;
-            if (inSync.Count > 1) Cut(_world.Between(1_200, 4_000), (simulation.Sites[0].Value, simulation.Sites[1].Value));
-            else if (_world.Chance(0.5)) simulation.Force(chosen, simulation.Sites.Single(s => s != inSync[0].Site));
+            if (inSync.Count > 1) Cut(_world.Between(1_200, 4_000), (inSync[0].Site.Value, inSync[^1].Site.Value));
+            else if (_world.Chance(0.5)) simulation.Force(chosen, simulation.OtherThan(inSync[0].Site));
             else simulation.Route(chosen)?.Leave();
             return;
         }
 
-        var other = simulation.Sites.Single(s => s != site);
+        if (simulation.Sites.Count > 2 && !simulation.Options.OnlyTheSiteLinkFails && _world.Chance(0.25))
+        {
+            InjectIntoOneOfMany(site);
+            return;
+        }
+
+        var other = simulation.OtherThan(site);
         var number = simulation.Options.Stores > 1 ? _world.Random.Next(simulation.Options.Stores) : 0;
         var store = simulation.Store(site, number);
         if (simulation.Options.Stores > 1 && _world.Chance(0.4))
@@ -137,6 +143,20 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         _world.Note("store down", number, () => $"{site}/{number}");
         _world.At(_world.Between(4_000, 8_000), () => store.IsDown = false);
         _world.At(_world.Between(3_500, 6_000), () => simulation.Route(group)?.HandOver(group, site));
+    }
+
+    /// <summary>A whole site goes away, while the others still reach each other.</summary>
+    private void InjectIntoOneOfMany(SiteId site)
+    {
+        if (_world.Chance(0.4))
+        {
+            simulation.SetRemoved(site, true);
+            _world.At(_world.Between(500, 9_000), () => simulation.SetRemoved(site, false));
+            return;
+        }
+
+        var ends = simulation.Sites.Where(other => other != site).Select(other => other.Value).Append(Links.Arbiter);
+        Cut(_world.Between(4_000, 14_000), [.. ends.SelectMany(end => new[] { (site.Value, end), (end, site.Value) })]);
     }
 
     private void Cut(long duration, params (string From, string To)[] ways)

@@ -85,4 +85,7 @@ public enum Mutant
 
     /// <summary>A late part replaces a later version of its cell.</summary>
     LatePartPutsCellBack,
+
+    /// <summary>A takeover counts a third site's store as in sync although it had left the set. Needs three sites, and no cells.</summary>
+    TakeOverKeepsThirdSiteUnasked,
 }

@@ -5,6 +5,9 @@ namespace ActiveActive.Simulation.Strong;
 /// <param name="Mutant">What is planted.</param>
 public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
 {
+    /// <summary>Sites. From three on, operators also remove and register them.</summary>
+    public int Sites { get; init; } = 2;
+
     /// <summary>Silos per site.</summary>
     public int SilosPerSite { get; init; } = 2;
 

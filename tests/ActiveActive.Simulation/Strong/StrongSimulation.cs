@@ -7,7 +7,7 @@ using ActiveActive.Simulation.Transactions;
 namespace ActiveActive.Simulation.Strong;
 
 /// <summary>
-/// One schedule: two sites with silos, stores and links, an arbiter, clients, and faults drawn from the seed. After healing, everything
+/// One schedule: sites with silos, stores and links, an arbiter, clients, and faults drawn from the seed. After healing, everything
 /// must recover. The same options give the same trace.
 /// </summary>
 public sealed class StrongSimulation
@@ -22,6 +22,7 @@ public sealed class StrongSimulation
     private StrongSimulation(StrongOptions options)
     {
         Options = options;
+        Sites = [.. Enumerable.Range('a', options.Sites).Select(letter => SiteId.Parse($"{(char)letter}"))];
         World = new World(options.Seed, options.Trace);
         Timings = new LeaseTimings
         {
@@ -76,7 +77,7 @@ public sealed class StrongSimulation
         }
         : Timings;
 
-    internal IReadOnlyList<SiteId> Sites { get; } = [SiteId.Parse("a"), SiteId.Parse("b")];
+    internal IReadOnlyList<SiteId> Sites { get; }
 
     internal Links Links { get; }
 
@@ -134,7 +135,7 @@ public sealed class StrongSimulation
         };
     }
 
-    internal SimulatedStore Store(SiteId site, int number = 0) => _stores[(site == Sites[0] ? 0 : Options.Stores) + number];
+    internal SimulatedStore Store(SiteId site, int number = 0) => _stores[((site.Value[0] - 'a') * Options.Stores) + number];
 
     internal SimulatedStore Store(InSyncMember member) => Store(member.Site, StoreNumbers.Of(member.StoreIncarnation));
 
@@ -178,6 +179,22 @@ public sealed class StrongSimulation
         });
     }
 
+    /// <summary>Another site. It draws only if there is a choice, so that the seeds of two sites keep their schedules.</summary>
+    internal SiteId OtherThan(SiteId site) => Sites.Where(other => other != site).ToArray() is var others && others is [var only]
+        ? only : World.Pick(others);
+
+    /// <summary>An operator removes a site or registers it again, without the checks that the command makes first.</summary>
+    internal void SetRemoved(SiteId site, bool isRemoved)
+    {
+        var mark = Arbiter.Register.Read(OwnershipKeys.Removal(site));
+        if (mark.Exists == isRemoved) return;
+        World.Note(isRemoved ? "removed" : "registered", 0, () => site.Value);
+        var removal = OwnershipRecords.Encode(new SiteRemoval("operator", "a drill", default));
+        Arbiter.Apply(isRemoved
+            ? ArbiterTransaction.Empty.Put(mark.Key, mark.Revision, removal)
+            : ArbiterTransaction.Empty.Delete(mark.Key, mark.Revision));
+    }
+
     /// <summary>An operator gives a group to one store, whatever that has.</summary>
     internal void Force(GroupId group, SiteId site)
     {
@@ -195,7 +212,7 @@ public sealed class StrongSimulation
     private void Play()
     {
         Arbiter.Apply(Enumerable.Range(0, Options.Groups).Aggregate(ArbiterTransaction.Empty, (creation, group) => OwnershipOperations.Add(
-            creation, new(group), Sites.Select(site => Store(site, NumberOf(site, new(group))).Member), Sites[group % 2])));
+            creation, new(group), Sites.Select(site => Store(site, NumberOf(site, new(group))).Member), Sites[group % Sites.Count])));
         if (Options.TakeOversByHand) SayTakeOvers(isAutomatic: false);
         foreach (var site in Sites)
             for (var i = 1; i <= Options.SilosPerSite; i++)
@@ -220,6 +237,7 @@ public sealed class StrongSimulation
         Links.Heal();
         Arbiter.IsDown = false;
         if (Options.TakeOversByHand) SayTakeOvers(isAutomatic: true);
+        foreach (var site in Sites) SetRemoved(site, false);
         foreach (var store in _stores) (store.IsDown, store.Slowness) = (false, 0);
         foreach (var process in _processes.ToArray()) process.Wake();
         foreach (var group in Enumerable.Range(0, Cells is null ? 0 : Options.Groups).Select(i => new GroupId(i)))

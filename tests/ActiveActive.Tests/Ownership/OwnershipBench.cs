@@ -10,19 +10,20 @@ internal sealed class OwnershipBench
 {
     public static readonly SiteId A = SiteId.Parse("a");
     public static readonly SiteId B = SiteId.Parse("b");
+    public static readonly SiteId C = SiteId.Parse("c");
     public static readonly GroupId Group = new(0);
     public static readonly SiloIncarnation Self = new(A, "a-1", "n1");
 
     private readonly List<OwnershipOutput> _waiting = [];
     private readonly Dictionary<OwnershipOutput, MonotonicTime> _askedAt = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<SiteId, GroupLog> _logs = new() { [A] = new GroupLog("a0"), [B] = new GroupLog("b0") };
+    private readonly Dictionary<SiteId, GroupLog> _logs = new() { [A] = new("a0"), [B] = new("b0"), [C] = new("c0") };
     private readonly List<GroupHolder> _holders = [];
     private int _operations;
 
-    public OwnershipBench(SiloIncarnation self, ArbiterRegister arbiter, LeaseTimings? timings = null)
+    public OwnershipBench(SiloIncarnation self, ArbiterRegister arbiter, LeaseTimings? timings = null, SiteId[]? sites = null)
     {
         (Arbiter, Timings) = (arbiter, timings ?? new LeaseTimings());
-        Ownership = new SiloOwnership(self, [A, B], Timings);
+        Ownership = new SiloOwnership(self, sites ?? [A, B], Timings);
     }
 
     public ArbiterRegister Arbiter { get; }

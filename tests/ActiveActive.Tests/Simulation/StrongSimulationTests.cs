@@ -21,6 +21,18 @@ public sealed class StrongSimulationTests
         Assert.Equal(first.Digest, StrongSimulation.Run(new StrongOptions(7)).Digest);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Run_ThreeSitesThatAreLostAndRemoved_BreaksNoInvariant(bool hasCells)
+    {
+        ScheduleResult[] results =
+            [.. Enumerable.Range(1, 3).Select(seed => StrongSimulation.Run(new StrongOptions(seed) { Sites = 3, HasCells = hasCells }))];
+
+        Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
+        Assert.All(results, r => Assert.True(r.SetChanges > 0, $"seed {r.Seed} changed no in-sync set"));
+    }
+
     [Fact]
     public void Run_EveryKindOfFault_BreaksNoInvariant()
     {
@@ -135,6 +147,7 @@ public sealed class StrongSimulationTests
         { Mutant.CursorPassesUnansweredPart, 50 },
         { Mutant.InstallOfIncompleteCopy, 50 },
         { Mutant.LatePartPutsCellBack, 200 },
+        { Mutant.TakeOverKeepsThirdSiteUnasked, 100 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
@@ -148,6 +161,7 @@ public sealed class StrongSimulationTests
                 Mutant.AppendBehindForeignEntries => Torn(seed, mutant),
                 Mutant.NoFence => Sleepy(seed, mutant),
                 Mutant.TakeOverUnasked => new StrongOptions(seed, mutant) { TakeOversByHand = true },
+                Mutant.TakeOverKeepsThirdSiteUnasked => new StrongOptions(seed, mutant) { Sites = 3 },
                 >= Mutant.PatchOnWrongBase => WithCells(seed, mutant),
                 _ => new StrongOptions(seed, mutant) { ArbiterForgets = mutant == Mutant.FenceWithoutNonce },
             }).Violation)

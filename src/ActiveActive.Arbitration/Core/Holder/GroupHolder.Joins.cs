@@ -92,7 +92,7 @@ public sealed partial class GroupHolder
         foreach (var member in _members.Values)
         {
             if (member.Stage != JoinStage.None || member.Site == _ownSite || now < member.NextAttemptAt
-                || _recorded.Any(r => r.Site == member.Site)) continue;
+                || _recorded.Any(r => r.Site == member.Site) || !Belonging.Contains(member.Site)) continue;
             member.Stage = JoinStage.Beginning;
             member.StageSince = now;
             member.Attempt++;

@@ -54,7 +54,8 @@ public sealed partial class GroupHolder
     {
         (Group, Epoch, Nonce, _ownSite, _recorded, _timings, _limits) =
             (group, epoch, nonce, ownSite, recorded, timings, limits ?? AppendLimits.Default);
-        _members = sites.ToDictionary(s => s, s => new HolderMember(s));
+        Belonging = [.. sites];
+        _members = Belonging.Union(recorded.Select(m => m.Site)).ToDictionary(s => s, s => new HolderMember(s));
         foreach (var member in recorded) _members[member.Site].Incarnation = member.StoreIncarnation;
         _required = [.. recorded];
         _tickedAt = now;
@@ -72,6 +73,12 @@ public sealed partial class GroupHolder
 
     /// <summary>The local store's incarnation in the set; constant for the whole hold.</summary>
     public string OwnStoreIncarnation => _members[_ownSite].Incarnation;
+
+    /// <summary>
+    /// The sites whose stores belong in the set, out of those given at the start. Any other, removed or unknown here, leaves it as a silent
+    /// one does; the holder's own stays.
+    /// </summary>
+    internal IReadOnlyList<SiteId> Belonging { get; set; }
 
     /// <summary>Its phase.</summary>
     public HolderPhase Phase { get; private set; }
@@ -162,7 +169,7 @@ public sealed partial class GroupHolder
         {
             if (member.UnderWay > 0 && now - member.QuietSince >= member.ResendAfter(_timings)) member.Repeat();
             Remind(member, now);
-            if (member.Stage != JoinStage.None && !IsInDoubt(member) && HasStalled(member, now))
+            if (member.Stage != JoinStage.None && !IsInDoubt(member) && (HasStalled(member, now) || !Belonging.Contains(member.Site)))
                 member.Leave(now, _timings.RejoinEvery, _nextRequest);
         }
 
@@ -244,7 +251,7 @@ public sealed partial class GroupHolder
         var silent = _recorded.Where(m => m.Site != _ownSite && IsGone(m, now)).ToArray();
         if (silent.Length > 0) return [.. _recorded.Except(silent)];
         if (_doubts.Count > 0 || Phase != HolderPhase.Serving) return null;
-        var joined = _members.Values.FirstOrDefault(m => m.Stage == JoinStage.Joined && IsComplete(m));
+        var joined = _members.Values.FirstOrDefault(m => m.Stage == JoinStage.Joined && IsComplete(m) && Belonging.Contains(m.Site));
         return joined is null ? null : [.. _recorded, new InSyncMember(joined.Site, joined.Incarnation)];
     }
 
@@ -315,7 +322,7 @@ public sealed partial class GroupHolder
     private bool IsGone(InSyncMember recorded, MonotonicTime now)
     {
         var member = _members[recorded.Site];
-        return member.Incarnation != recorded.StoreIncarnation
+        return member.Incarnation != recorded.StoreIncarnation || !Belonging.Contains(member.Site)
             || (member.WaitingSince is { } since && now - since >= _timings.PeerSilence
                 && now - _tickedAt <= _timings.ResendEvery); // else this silo was away itself
     }

@@ -87,4 +87,16 @@ public static class OwnershipRepair
             LogDifference.SecondHasMore => [second],
             _ => [],
         };
+
+    /// <summary>The same for any number of stores: those whose log contains every other.</summary>
+    /// <param name="stores">Every site's store, with its log; null if it has none.</param>
+    internal static IReadOnlyList<InSyncMember> StoresWithEverything(IReadOnlyList<(InSyncMember Store, LogCopy? Log)> stores) =>
+    [
+        .. stores.Where(one => one.Log is not null && stores.All(other =>
+            other.Store == one.Store || Compare(one.Log, other.Log) is LogDifference.None or LogDifference.FirstHasMore))
+            .Select(one => one.Store),
+    ];
+
+    internal static LogDifference Compare(LogCopy? first, LogCopy? second) =>
+        first is null || second is null ? LogDifference.Unclear : LogComparison.Compare(first, second);
 }

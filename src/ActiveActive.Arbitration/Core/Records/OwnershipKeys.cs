@@ -12,6 +12,7 @@ public static class OwnershipKeys
 
     private const string Sessions = Root + "session/";
     private const string Audits = Root + "audit/";
+    private const string Removals = Root + "removed/";
 
     /// <summary>Prefix of all group keys; to be observed.</summary>
     public const string Groups = Root + "group/";
@@ -37,6 +38,15 @@ public static class OwnershipKeys
 
     /// <summary>The same for any of its stores.</summary>
     internal static string StoreOf(SiteId site, int store) => store == 0 ? Store(site) : $"{Store(site)}/{store}";
+
+    /// <summary>Exists while a site is removed.</summary>
+    internal static string Removal(SiteId site) => $"{Removals}{site}";
+
+    internal static bool TryParseRemoval(string key, out SiteId site)
+    {
+        site = default;
+        return key.StartsWith(Removals, StringComparison.Ordinal) && SiteId.TryParse(key[Removals.Length..], out site);
+    }
 
     /// <summary>Reads the key of a session.</summary>
     public static bool TryParseSession(string key, out SiteId site, out string silo)

@@ -26,6 +26,8 @@ public static class OwnershipRecords
     /// <summary>Writes whether groups are taken over from other sites.</summary>
     public static byte[] Encode(TakeOverRule rule) => JsonSerializer.SerializeToUtf8Bytes(rule, OwnershipJson.Default.TakeOverRule);
 
+    internal static byte[] Encode(SiteRemoval removal) => JsonSerializer.SerializeToUtf8Bytes(removal, OwnershipJson.Default.SiteRemoval);
+
     /// <summary>Reads whether groups are taken over from other sites.</summary>
     /// <returns>Null if this version cannot interpret the bytes.</returns>
     public static TakeOverRule? DecodeTakeOvers(ReadOnlySpan<byte> bytes)
@@ -93,6 +95,7 @@ public static class OwnershipRecords
 [JsonSerializable(typeof(StoreIdentityRecord))]
 [JsonSerializable(typeof(StoreInFormatTwo))]
 [JsonSerializable(typeof(TakeOverRule))]
+[JsonSerializable(typeof(SiteRemoval))]
 internal sealed partial class OwnershipJson : JsonSerializerContext;
 
 /// <summary>The stored form of a record with <see cref="StoreIdentityRecord.IsFormatTwo"/>.</summary>
@@ -124,6 +127,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     /// <summary>One bit for each store of its site that the silo can use; null for store 0 alone.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Stores { get; set; }
+
+    /// <summary>The sites that the silo's settings name; null for one or two, if the arbiter knows no others.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<SiteId>? Sites { get; set; }
 }
 
 /// <summary>Who holds a group, and whose stores have all of it.</summary>

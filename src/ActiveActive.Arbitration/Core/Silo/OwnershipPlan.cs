@@ -25,14 +25,10 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool EndsSession { get; private set; }
 
-    public void RenewSession(string key, ArbiterRevision expected, string nonce, bool end, bool isLeaving, bool takesFormatTwo, int stores)
+    public void RenewSession(string key, ArbiterRevision expected, SessionRecord session)
     {
-        EndsSession = end;
+        EndsSession = session.IsTombstone;
         _keys.Add(key);
-        var session = new SessionRecord(nonce, attempt, end)
-        {
-            IsLeaving = isLeaving && !end, TakesFormatTwo = takesFormatTwo, Stores = stores == 1 ? null : stores,
-        };
         Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(session));
     }
 

@@ -36,6 +36,9 @@ internal sealed class OwnershipView
 
     public bool IsFormatTwoNoted { get; private set; }
 
+    /// <summary>The list of sites in the last listing; null if that had no groups.</summary>
+    public ListedSites? Sites { get; private set; }
+
     /// <summary>Sorted by number. Every tick iterates them and none is ever removed, so they are re-sorted only after an add.</summary>
     public IEnumerable<GroupId> Groups => _ordered.Length == _groups.Count ? _ordered : _ordered = [.. _groups.Keys.OrderBy(g => g.Value)];
 
@@ -68,6 +71,8 @@ internal sealed class OwnershipView
             .ExceptBy(entries.Select(e => e.Key), s => s.Key, StringComparer.Ordinal);
         foreach (var session in gone.ToArray()) _sessions.Remove((session.Site, session.Silo));
         SurplusNote = _notes.Count == 0 ? null : FindSurplusNote(entries);
+        Sites = ListedSites.Of(
+            _groups.Values.Select(known => known.Record), _sessions.Keys.Select(key => key.Site), ListedSites.RemovedIn(entries));
     }
 
     /// <summary>Applies one entry of a linearizable answer. A changed session's idle time restarts at the answer that shows it.</summary>

@@ -38,7 +38,8 @@ public sealed partial class SiloOwnership
 
     /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
     internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now) =>
-        Serves(group, now) && _view.Group(group).Record.InSync.Any(m => m.Site == site) ? Candidate(group, site, now) : null;
+        Serves(group, now) && (site == _self.Site || _members.Contains(site)) && _view.Group(group).Record.InSync.Any(m => m.Site == site)
+            ? Candidate(group, site, now) : null;
 
     /// <summary>Whether a silo other than this one is live, in any site.</summary>
     internal bool HasOtherSilos(MonotonicTime now) => _view.Sessions.Any(s => s.Key != _sessionKey && s.IsLive(now, _timings));
@@ -124,8 +125,14 @@ public sealed partial class SiloOwnership
         var isDone = _hasSession
             && (_isEnding || (_isLeaving && (_isLast ? _holders.Values.All(h => h.IsDrained) : _holders.Count == 0)));
         plan.RenewSession(
-            _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent, _self.Nonce,
-            isDone, _isLeaving, TakesFormatTwo, _stores.Working);
+            _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent,
+            new SessionRecord(_self.Nonce, plan.Attempt, isDone)
+            {
+                IsLeaving = _isLeaving && !isDone,
+                TakesFormatTwo = TakesFormatTwo,
+                Stores = _stores.Working is not 1 and var stores ? stores : null,
+                Sites = _sites.Count > 2 || _view.Sites?.Known.All(_sites.Contains) == false ? _sites : null,
+            });
         if (_hasSession && !isDone)
         {
             CancelHopelessHandOvers(now);
@@ -223,12 +230,18 @@ public sealed partial class SiloOwnership
                 else plan.ExpectSession(session);
             }
 
-            // From a dead site nothing can be taken for granted: its store returns only by a join.
-            var isSiteChange = record.Holder is { } previous && previous.Site != _self.Site;
-            var taken = isSiteChange ? record.With([_stores.MemberFor(record)]) : record;
+            var taken = record.Holder is { } previous && previous.Site != _self.Site
+                ? record.With(Survivors(record, previous.Site, now)) : record;
             plan.ChangeGroup(group, revision, taken with { Epoch = record.Epoch.Next, Holder = _self });
         }
     }
+
+    /// <summary>
+    /// The set after a takeover from another site. From a dead site nothing can be taken for granted: its store returns only by a join. A
+    /// third store has every acknowledged write as before, and stays unless writes would have to wait for its silence.
+    /// </summary>
+    private InSyncMember[] Survivors(GroupRecord record, SiteId lost, MonotonicTime now) =>
+        [.. record.InSync.Where(m => m.Site == _self.Site || (m.Site != lost && LiveSilos(m.Site, record, now).Any()))];
 
     /// <summary>
     /// Removes the session of a long-gone silo, or an old note, one per renewal. If that silo wakes up, its revision check fails and it
@@ -295,25 +308,32 @@ public sealed partial class SiloOwnership
 
     private Claim? Judge(GroupRecord record, MonotonicTime now)
     {
+        if (record.Holder == _self) return new(null, false);
+        if (LeavesToOthers(record)) return null;
         if (record.Holder is not { } holder) return new(null, false);
-        if (holder == _self) return new(null, false);
         if (!MayTakeFrom(holder.Site)) return null;
         if (_view.Session(holder.Site, holder.Silo) is not { } session) return null;
         if (session.Record.Nonce != holder.Nonce || session.Record.IsTombstone) return new(session, false);
         return session.IsExpired(now, _timings) ? new(session, true) : null;
     }
 
+    /// <summary>A removed site takes a group only if no other can.</summary>
+    private bool LeavesToOthers(GroupRecord record) =>
+        _view.Sites?.Removed.Contains(_self.Site) == true && record.InSync.Any(m => _members.Contains(m.Site));
+
     /// <summary>Operators may have reserved the right to declare a site lost.</summary>
     private bool MayTakeFrom(SiteId site) => site == _self.Site || _view.TakeOvers.Allows(site);
 
     /// <summary>
-    /// Staggers takeovers and prefers the holder's site (S7): a site's silos go one step apart, in an order each can compute; the other
-    /// site waits a grace period while any silo there seems live.
+    /// Staggers takeovers and prefers the holder's site (S7): its silos go one step apart, in an order each can compute. Those of all other
+    /// sites share one such order, and wait a grace period while any silo there seems live.
     /// </summary>
     private TimeSpan Patience(GroupId group, GroupRecord record, MonotonicTime now)
     {
         var home = record.Holder?.Site ?? record.PreferredSite;
-        var rank = LiveSilos(_self.Site, record, now).OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)
+        var rivals = home == _self.Site ? [home] : record.InSync.Select(m => m.Site).Where(site => site != home);
+        var rank = rivals.SelectMany(site => LiveSilos(site, record, now))
+            .OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)
             .TakeWhile(silo => silo != _self.Silo).Count();
         // A group that was never held waits for its preferred site, which is also starting, perhaps a moment later.
         var isForeign = home != _self.Site && (record.Epoch == default || LiveSilos(home, record, now).Any());

@@ -49,6 +49,9 @@ public sealed partial class SiloOwnership
     private long _nextRequest;
     private long _nextAttempt;
 
+    /// <summary>The configured sites that are on the arbiter's list: their stores belong in every set.</summary>
+    private SiteId[] _members;
+
     /// <summary>A silo that has just started: no session, no groups.</summary>
     /// <param name="self">This run of the silo.</param>
     /// <param name="sites">All sites with a store, including this one.</param>
@@ -60,6 +63,7 @@ public sealed partial class SiloOwnership
         (_self, _sites, _timings, _limits) = (self, sites, timings, limits ?? AppendLimits.Default);
         _sessionKey = OwnershipKeys.Session(self.Site, self.Silo);
         _stores = new(self.Site, timings);
+        _members = [.. sites];
     }
 
     /// <summary>Who this is.</summary>
@@ -111,6 +115,12 @@ public sealed partial class SiloOwnership
     /// <summary>Sites with a known silo; with <paramref name="now"/>, only those with a silo live at that time.</summary>
     internal IReadOnlyList<SiteId> SitesWithSilos(MonotonicTime? now = null) =>
         [.. _view.Sessions.Where(s => now is not { } at || s.IsLive(at, _timings)).Select(s => s.Site).Distinct().Order()];
+
+    /// <summary>The arbiter's list of sites; null until a listing has shown groups.</summary>
+    internal ListedSites? ListedSites => _view.Sites;
+
+    /// <summary>The sites whose stores belong in every in-sync set.</summary>
+    internal IReadOnlyList<SiteId> Members => _members;
 
     /// <summary>Whether groups are taken over from other sites.</summary>
     internal TakeOverRule TakeOvers => _view.TakeOvers;
@@ -186,6 +196,10 @@ public sealed partial class SiloOwnership
         _readTook = read.IsAvailable ? now - _readAt : _timings.ArbiterTimeout;
         if (!read.IsAvailable) return;
         _view.OnListing(read.Entries, read.Revision, now);
+        // The only other site is missed even if it has never run: until it does, strong state has one copy.
+        _members = [.. _sites.Where(site => _view.Sites is not { } list
+            || (_sites.Count > 2 ? list.Includes(site) : !list.Removed.Contains(site)))];
+        foreach (var holder in _holders.Values) holder.Belonging = _members;
         ResolveSession();
         Reconcile(now);
         Propose(now);
@@ -291,7 +305,10 @@ public sealed partial class SiloOwnership
     private void Open(GroupId group, GroupRecord record, MonotonicTime now)
     {
         _opened[group] = record.Epoch;
-        var holder = new GroupHolder(group, record.Epoch, _self.Nonce, _self.Site, _sites, record.InSync, _timings, now, _limits);
+        var holder = new GroupHolder(group, record.Epoch, _self.Nonce, _self.Site, _sites, record.InSync, _timings, now, _limits)
+        {
+            Belonging = _members,
+        };
         holder.OnSet(record.InSync, DoubtsAbout(group), now);
         _holders[group] = holder;
         _output.Add(new HoldGroup(holder));
@@ -366,6 +383,7 @@ public sealed partial class SiloOwnership
         if (_stores.Fails(record)) return $"store {StoreNumbers.In(record, _self.Site)} of its site takes no writes";
         if (!_stores.CanServe(record))
             return $"the store of its site, {_stores.MemberFor(record)}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
+        if (LeavesToOthers(record)) return $"its site was removed: 'client sites register {_self.Site}' undoes that";
         if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
             return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
         return IsInDoubt(group) ? "a change to it has an unknown outcome" : null;
