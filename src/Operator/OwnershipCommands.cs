@@ -208,22 +208,29 @@ internal sealed class OwnershipCommands
         var command = new Command(
             "repair",
             "Make ownership safe after the embedded arbiter's members lost power, or the arbiter was restored from a backup. Closes every "
-            + "group, fences both stores, compares their logs, and reopens each group on the store that has every write. Strong state is "
-            + "unavailable meanwhile. Both stores must be up. Exits 1 if a group stays closed because neither store has every write; "
+            + "group, fences all stores, compares their logs, and reopens each group on the store that has every write. Strong state is "
+            + "unavailable meanwhile. All stores must be up. Exits 1 if a group stays closed because no store has every write; "
             + "use 'take-over' for those.") { reason, by };
         command.SetAction(async (parsed, stop) =>
         {
             using var arbiter = Arbiter(parsed);
             var sites = Access(parsed).AllStores();
-            if (sites.Count != 2) throw new UsageException($"{sites.Count} stores were given; repair compares the stores of two sites.");
-            await using var first = await ConnectAsync(parsed, sites[0].Site, arbiter, stop).ConfigureAwait(false);
-            await using var second = await ConnectAsync(parsed, sites[1].Site, arbiter, stop).ConfigureAwait(false);
-            var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
-            var repair = new PowerLossRepair(arbiter.Register, first, second, LeaseSpan(parsed), nonce, TimeProvider.System);
-            var groups = await repair.RunAsync(parsed.GetValue(by)!, parsed.GetValue(reason)!, _common.Screen(parsed).Line, stop)
-                .ConfigureAwait(false);
-            Report(_common.Screen(parsed), groups);
-            return groups.All(g => g.OpenedFor.Count > 0) ? ClientProgram.Ok : ClientProgram.Failed;
+            if (sites.Count < 2) throw new UsageException($"{sites.Count} stores were given; repair compares the stores of all sites.");
+            var stores = new List<StoredGroupLogs>();
+            try
+            {
+                foreach (var site in sites) stores.Add(await ConnectAsync(parsed, site.Site, arbiter, stop).ConfigureAwait(false));
+                var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
+                var repair = new PowerLossRepair(arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System);
+                var groups = await repair.RunAsync(parsed.GetValue(by)!, parsed.GetValue(reason)!, _common.Screen(parsed).Line, stop)
+                    .ConfigureAwait(false);
+                Report(_common.Screen(parsed), groups);
+                return groups.All(g => g.OpenedFor.Count > 0) ? ClientProgram.Ok : ClientProgram.Failed;
+            }
+            finally
+            {
+                foreach (var store in stores) await store.DisposeAsync().ConfigureAwait(false);
+            }
         });
         return command;
     }

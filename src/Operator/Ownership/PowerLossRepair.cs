@@ -4,16 +4,22 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Operator.Ownership;
 
-/// <summary>Carries out <see cref="OwnershipRepair"/> on all groups, with both sites' stores.</summary>
+/// <summary>Carries out <see cref="OwnershipRepair"/> on all groups, with all sites' stores.</summary>
 /// <param name="register">The records.</param>
-/// <param name="first">One site's logs.</param>
-/// <param name="second">The other's.</param>
+/// <param name="sites">Each site's logs.</param>
 /// <param name="leaseSpan">How long a session must be unchanged for its lease to expire: <see cref="LeaseTimings.ChallengerSpan"/>.</param>
 /// <param name="nonce">Chosen at random for this repair.</param>
 /// <param name="time">The clock.</param>
 public sealed class PowerLossRepair(
-    OwnershipRegister register, IGroupLogs first, IGroupLogs second, TimeSpan leaseSpan, string nonce, TimeProvider time)
+    OwnershipRegister register, IReadOnlyList<IGroupLogs> sites, TimeSpan leaseSpan, string nonce, TimeProvider time)
 {
+    /// <summary>The same for two sites.</summary>
+    public PowerLossRepair(
+        OwnershipRegister register, IGroupLogs first, IGroupLogs second, TimeSpan leaseSpan, string nonce, TimeProvider time)
+        : this(register, [first, second], leaseSpan, nonce, time)
+    {
+    }
+
     /// <summary>Repairs. Safe to rerun after any failure.</summary>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>
@@ -27,6 +33,13 @@ public sealed class PowerLossRepair(
         if (groups.Count == 0)
             throw new AdminException(
                 ErrorSlugs.NotFound, CallOutcome.NotApplied, "the arbiter has no groups: nothing can be repaired from here.");
+        // The store that is left out may be the only one with the last writes.
+        var listed = new SiteChanges([.. await register.ListAsync(cancellationToken).ConfigureAwait(false)]).Sites!;
+        if (listed.Members.Except(sites.Select(logs => logs.Site)).ToArray() is [var lacking, ..])
+            throw new AdminException(
+                ErrorSlugs.Conflict, CallOutcome.NotApplied,
+                $"repair compares the stores of all sites: add --store {lacking}=CONNECTION. If that site is gone for good, "
+                + $"run 'client sites remove {lacking}' first.");
 
         progress($"closing {groups.Count} groups");
         var closed = new List<Closed>();
@@ -40,7 +53,7 @@ public sealed class PowerLossRepair(
         progress($"waiting {leaseSpan.TotalSeconds:0.0} s for the last lease");
         await Task.Delay(leaseSpan, time, cancellationToken).ConfigureAwait(false);
 
-        progress("fencing and comparing both stores");
+        progress("fencing and comparing the stores");
         var repaired = new List<RepairedGroup>();
         foreach (var group in closed) repaired.Add(await OpenAsync(group, cancellationToken).ConfigureAwait(false));
         return repaired;
@@ -48,10 +61,10 @@ public sealed class PowerLossRepair(
 
     private async Task<Closed> CloseAsync(GroupId group, string by, string reason, CancellationToken cancellationToken)
     {
-        // Both stores must respond before anything is closed: with only one, nothing could be reopened.
-        var (_, one) = await first.ReadAsync(group, cancellationToken).ConfigureAwait(false);
-        var (_, other) = await second.ReadAsync(group, cancellationToken).ConfigureAwait(false);
-        var fence = one > other ? one : other;
+        // All stores must respond before anything is closed: with one missing, nothing could be reopened.
+        var fence = default(Epoch);
+        foreach (var store in sites)
+            if (await store.ReadAsync(group, cancellationToken).ConfigureAwait(false) is var (_, epoch) && epoch > fence) fence = epoch;
         GroupRecord? before = null;
         var applied = await register.ChangeAsync(
             OwnershipKeys.Group(group),
@@ -67,10 +80,14 @@ public sealed class PowerLossRepair(
 
     private async Task<RepairedGroup> OpenAsync(Closed closed, CancellationToken cancellationToken)
     {
-        var (one, oneLog, oneSays) = await FenceAsync(first, closed, cancellationToken).ConfigureAwait(false);
-        var (other, otherLog, otherSays) = await FenceAsync(second, closed, cancellationToken).ConfigureAwait(false);
-        var difference = oneLog is null || otherLog is null ? LogDifference.Unclear : LogComparison.Compare(oneLog, otherLog);
-        var stores = OwnershipRepair.StoresWithEverything(difference, one, other);
+        var fenced = new List<(InSyncMember Store, LogCopy? Log, string Says)>();
+        foreach (var store in sites) fenced.Add(await FenceAsync(store, closed, cancellationToken).ConfigureAwait(false));
+        var stores = OwnershipRepair.StoresWithEverything([.. fenced.Select(store => (store.Store, store.Log))]);
+        var differences = (from one in fenced.Index()
+                           from other in fenced.Skip(one.Index + 1)
+                           select OwnershipRepair.Compare(one.Item.Log, other.Log)).ToArray();
+        var difference = stores.Count > 0 ? differences.FirstOrDefault(found => found != LogDifference.None, LogDifference.None)
+            : differences.Contains(LogDifference.Diverged) ? LogDifference.Diverged : LogDifference.Unclear;
         if (stores.Count > 0)
         {
             await register.ChangeAsync(
@@ -79,7 +96,8 @@ public sealed class PowerLossRepair(
                 cancellationToken).ConfigureAwait(false);
         }
 
-        return new RepairedGroup(closed.Group, closed.Epoch, closed.Before, difference, stores, $"{oneSays}; {otherSays}");
+        return new RepairedGroup(
+            closed.Group, closed.Epoch, closed.Before, difference, stores, string.Join("; ", fenced.Select(store => store.Says)));
     }
 
     /// <summary>An earlier attempt whose response was lost may have opened it, and it may have a holder by now.</summary>
@@ -125,7 +143,7 @@ public sealed class PowerLossRepair(
 /// <param name="Group">The group.</param>
 /// <param name="Epoch">The epoch it was closed at.</param>
 /// <param name="Before">Its record before.</param>
-/// <param name="Difference">How the first site's log compares with the second's.</param>
+/// <param name="Difference">How the logs compare: of three or more, two that differ.</param>
 /// <param name="OpenedFor">The stores it was opened for; empty when it stays closed and a person has to decide.</param>
 /// <param name="Detail">What each store has.</param>
 public sealed record RepairedGroup(

@@ -31,10 +31,10 @@ public sealed class OperatorCommandTests
     [InlineData("take-over 7 --site B! --arbiter http://127.0.0.1:1", "not a site id")]
     [InlineData("repair", "--reason")]
     [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a", "--store takes SITE=CONNECTION")]
-    [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=127.0.0.1:1", "compares the stores of two sites")]
+    [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=127.0.0.1:1", "compares the stores of all sites")]
     [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=@/none --store b=x", "'/none' cannot be read")]
     [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=$NONE --store b=x", "'NONE' is not set")]
-    [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=$STORE", "compares the stores of two sites")]
+    [InlineData("repair --reason x --arbiter http://127.0.0.1:1 --store a=$STORE", "compares the stores of all sites")]
     public async Task CommandLine_Mistake_SaysWhatIsWrongAndEndsWithCode2(string line, string expected)
     {
         var (code, _, error) = await RunAsync(line);

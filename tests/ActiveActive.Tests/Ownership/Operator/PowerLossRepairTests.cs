@@ -128,6 +128,24 @@ public sealed class PowerLossRepairTests : OperatorTests
     [Fact]
     public async Task Repair_NoGroups_IsRefused() => await RefusedAsync(() => RepairAsync(), "has no groups");
 
+    [Fact]
+    public async Task Repair_ThreeSites_NeedsEveryStoreAndOpensForThoseThatHaveEverything()
+    {
+        var storeC = new VolatileGroupLogs("c", "c0");
+        await HoldAsync(Behind, 4, StoreA.Member, StoreB.Member, storeC.Member);
+        StoreA.Write(Behind, 4, "abc");
+        StoreB.Write(Behind, 4, "ab");
+        storeC.Write(Behind, 4, "abc");
+
+        await RefusedAsync(() => RepairAsync(), "add --store c=CONNECTION");
+        var untouched = await RecordAsync(Behind);
+        var repair = new PowerLossRepair(Register, [StoreA, StoreB, storeC], LeaseSpan, "repair", Time);
+        await PassAsync(repair.RunAsync("kim", "power loss", _ => { }, Stop));
+
+        Assert.Equal(Holder, untouched.Holder);
+        Assert.Equal([StoreA.Member, storeC.Member], (await RecordAsync(Behind)).InSync);
+    }
+
     private Task<IReadOnlyList<RepairedGroup>> RepairAsync(string nonce = "repair") =>
         PassAsync(new PowerLossRepair(Register, StoreA, StoreB, LeaseSpan, nonce, Time).RunAsync("kim", "power loss", _ => { }, Stop));
 }
