@@ -65,6 +65,10 @@ internal interface IFormerStates
     IReadOnlyList<SiteId> Sites { get; }
 
     /// <summary>A grain's state in a site's storage; null if there is none.</summary>
+    /// <param name="site">The site.</param>
+    /// <param name="from">The state.</param>
+    /// <param name="grain">The grain.</param>
+    /// <param name="isAdded">Whether the grain was imported before this site came: it then has what all sites shared.</param>
     /// <exception cref="SiteUnavailableException">Unknown: the site or its storage did not answer, or the state is unreadable.</exception>
-    Task<T?> ReadAsync<T>(SiteId site, IImportedState from, Orleans.Runtime.GrainId grain) where T : class;
+    Task<T?> ReadAsync<T>(SiteId site, IImportedState from, Orleans.Runtime.GrainId grain, bool isAdded = false) where T : class;
 }

@@ -15,7 +15,7 @@ internal sealed class HubConcerns(IServiceProvider services, TimeProvider time) 
     {
         // Resolved late: replication needs the grain runtime, which needs this through its call filters.
         if (services.GetService<ReplicationRuntime>() is not { } runtime) return [];
-        Concern?[] all = [Sending(), .. runtime.Peers.Select(Reading)];
+        Concern?[] all = [Sending(), .. runtime.Members.Select(Reading)];
         return all.OfType<Concern>();
     }
 

@@ -21,10 +21,11 @@ internal sealed class FormerStates(
     private ISiteLink Link => services.GetRequiredService<ISiteLink>();
 
     /// <inheritdoc/>
-    public IReadOnlyList<SiteId> Sites => field ??= [.. Link.Peers.Select(peer => peer.Site).Append(Link.Site).Order()];
+    public IReadOnlyList<SiteId> Sites =>
+        [.. services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Append(Link.Site).Order()];
 
     /// <inheritdoc/>
-    public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain) where T : class
+    public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool isAdded = false) where T : class
     {
         var state = new FormerState(from.ImportFrom!, from.ImportState ?? from.Name, grain);
         if (from is StrongStateAttribute { IsStandIn: true })
@@ -32,7 +33,7 @@ internal sealed class FormerStates(
         // Once strong state has stood in for the provider, it has the newer data. That exists once, so it counts as the first site's.
         var wasShared = services.GetService<StateKinds>()?.WasShared(grain.Type, state.Name) == true;
         if ((wasShared || providers.AreShared) && await ReadStrongAsync(state) is { IsEmpty: false } stored)
-            return site == Sites[0] && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
+            return site == Sites[0] && !isAdded && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
         // Under that setting a cleared state may have left no mark.
         if (wasShared && grains.Options.Import == SharingImport.None && !grains.Options.KeepProviders.Contains(state.Provider)) return null;
         if (site == Link.Site) return await ReadAsync<T>(from, grain);

@@ -27,7 +27,7 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
     /// <inheritdoc/>
     public async Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain)
     {
-        foreach (var site in Link.Peers.Select(peer => peer.Site).Prepend(Link.Site))
+        foreach (var site in services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Prepend(Link.Site))
             if (await ReadAsync<T>(site, new(provider, state, grain)) is { } found) return found;
         return null;
     }

@@ -40,7 +40,7 @@ internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings setting
         // Not awaited: the twin may be in the same place, waiting for this grain's turn.
         if (grains.Of(context.TargetId.Type)?.Activations is GrainActivations.SiteLocal or GrainActivations.Split
             && SharedStreams.IsWanted(grains.Options, $"broadcast:{provider}"))
-            foreach (var site in settings.Peers) _ = CopyAsync(context, provider, site);
+            foreach (var site in services.GetService<ISiteList>().Members(settings.Peers)) _ = CopyAsync(context, provider, site);
         return context.Invoke();
     }
 

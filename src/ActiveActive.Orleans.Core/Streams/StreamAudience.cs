@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Streams;
 /// <summary>Finds the subscribers that a shared stream has not been told of, and decides where each is called. Thread-safe.</summary>
 internal sealed class StreamAudience(
     SharedGrains grains, SiloSettings settings, OrleansStreams orleans, SiteProviders providers, ProviderReader reader,
-    IFormerStorage former)
+    IFormerStorage former, ISiteList? sites = null)
 {
     private static readonly MethodInfo Read =
         typeof(StreamAudience).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
@@ -53,7 +53,7 @@ internal sealed class StreamAudience(
     private Subscriber[] InEachSite(IEnumerable<PubSubSubscriptionState> subscriptions) =>
     [
         .. from one in subscriptions
-           from site in IsPerSite(one.Consumer) ? settings.Peers.Append(settings.Site).Select(site => site.Value) : [""]
+           from site in IsPerSite(one.Consumer) ? sites.Members(settings.Peers).Append(settings.Site).Select(site => site.Value) : [""]
            select new Subscriber(one.SubscriptionId.Guid, one.Consumer, site, one.FilterData),
     ];
 

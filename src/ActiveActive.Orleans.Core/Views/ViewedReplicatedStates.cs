@@ -10,7 +10,7 @@ namespace ActiveActive.Silo.Views;
 /// <inheritdoc cref="IViewedStates"/>
 /// <remarks>Only the other sites know up to when this one has their writes, so each round asks them.</remarks>
 internal sealed class ViewedReplicatedStates<T>(
-    ViewSource source, int schema, MergedClass<T> of, CrdtLimits limits, IEnumerable<SiteId> peers, ISiteLink link) : IViewedStates
+    ViewSource source, int schema, MergedClass<T> of, ReplicationRuntime runtime) : IViewedStates
     where T : class
 {
     private DateTimeOffset? _asOf;
@@ -20,7 +20,8 @@ internal sealed class ViewedReplicatedStates<T>(
     public async Task<string?> BeginAsync(IViewTable table, DateTimeOffset now, CancellationToken cancellationToken)
     {
         _asOf = null;
-        var ages = await Task.WhenAll(peers.Select(peer => UnsettledAgeHandler.AskAsync(link, peer, cancellationToken)));
+        var ages = await Task.WhenAll(
+            runtime.MembersAndConnected.Select(peer => UnsettledAgeHandler.AskAsync(runtime.Link, peer, cancellationToken)));
         if (ages.Contains(null)) return "another site does not confirm that its writes have arrived";
         _asOf = now - (ages.Max() ?? TimeSpan.Zero);
         return null;
@@ -33,15 +34,15 @@ internal sealed class ViewedReplicatedStates<T>(
         if (stored.Form.Schema > schema) throw new FormatException($"schema {stored.Form.Schema} is newer than this silo's {schema}.");
         if (!GrainHash.IsSound(stored.Name, new() { Version = stored.Version, State = whole, Digest = stored.Form.Digest }))
             throw new FormatException("it is damaged: 'client repair' gets it from the other site.");
-        var value = Causal<MergedValue>.Decode(whole, limits, isOlder: stored.Form.Schema < schema).Value;
+        var value = Causal<MergedValue>.Decode(whole, runtime.Limits.Decoding, isOlder: stored.Form.Schema < schema).Value;
         return (MergedClass.IsThere(value) ? of.Read(value) : null, true);
     }
 
     public Task<DateTimeOffset?> EndAsync(CancellationToken cancellationToken) => Task.FromResult(_asOf);
 }
 
-/// <summary>Tells another site the <see cref="SettledTime.Age"/> of this one in ticks, or nothing if that is unknown.</summary>
-internal sealed class UnsettledAgeHandler(IGrainFactory grains) : ISiteLinkHandler
+/// <summary>Tells another site the <see cref="SettledTime.Age"/> of its watermark in ticks, or nothing if that is unknown.</summary>
+internal sealed class UnsettledAgeHandler(IGrainFactory grains, SiloSettings settings) : ISiteLinkHandler
 {
     public const string Name = "views.unsettled-age";
 
@@ -63,7 +64,8 @@ internal sealed class UnsettledAgeHandler(IGrainFactory grains) : ISiteLinkHandl
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        if (await grains.GetGrain<ISettledGrain>(0).GetAsync() is not { } settled) return;
+        var marks = await Watermarks.AskAsync(grains, [.. settings.Peers]);
+        if (Array.Find(marks, mark => mark.Site == request.From).Time is not { } settled) return;
         BinaryPrimitives.WriteInt64LittleEndian(response.GetSpan(sizeof(long)), settled.Age.Ticks);
         response.Advance(sizeof(long));
     }

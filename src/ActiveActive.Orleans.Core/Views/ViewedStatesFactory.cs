@@ -38,6 +38,5 @@ internal sealed class ViewedStatesFactory(IServiceProvider services, GrainTypeRe
         where T : class => services.GetService<ReplicationRuntime>() is not { } runtime ? null : new(
         new ViewSource(IsStrong: false, Encoding.UTF8.GetByteCount(runtime.Keys.BucketStart(0, 0)), $"{state.Name}/{grain}/", ""),
         ReplicatedStateMapper.SchemaOf(parameter, state),
-        services.GetRequiredService<MergedClass>().Of<T>(ReplicatedParameters.AddsUp(parameter)), runtime.Limits.Decoding, runtime.Peers,
-        runtime.Link);
+        services.GetRequiredService<MergedClass>().Of<T>(ReplicatedParameters.AddsUp(parameter)), runtime);
 }

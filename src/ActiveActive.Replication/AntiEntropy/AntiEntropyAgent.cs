@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
@@ -32,6 +31,8 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     /// <summary>Where commands that timed out resume.</summary>
     private readonly ConcurrentDictionary<(int Partition, SiteId Peer), int> _reached = new();
 
+    private readonly AbsenceWatch _absences = new();
+
     private volatile TaskCompletionSource _wake = NewWake();
 
     /// <summary>The budget of repairs.</summary>
@@ -52,16 +53,20 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         {
             var wake = _wake;
             var owned = runtime.Relay.Owned.Select(r => r.Partition).ToHashSet();
+            SiteId[] peers = [.. runtime.MembersAndConnected], away = [.. peers.Where(peer => !runtime.IsConnected(peer))];
+            if (runtime.Link.IsEnabled && peers.Length > 1) _absences.Look(away, runtime.Time.GetElapsedTime(0));
             foreach (var (place, care) in _cares)
-                if (!owned.Contains(place.Partition) && care.Running.IsCompleted && care.Scrubbing.IsCompleted)
+                if (!(owned.Contains(place.Partition) && peers.Contains(place.Peer))
+                    && care.Running.IsCompleted && care.Scrubbing.IsCompleted)
                     _cares.TryRemove(place, out _);
             foreach (var partition in owned)
             {
-                foreach (var peer in runtime.Peers)
+                foreach (var peer in peers)
                 {
                     var care = _cares.GetOrAdd((partition, peer), _ => new Care(runtime.Time.GetTimestamp(), FirstLook(partition)));
+                    var round = away.Contains(peer) ? 0 : _absences.Round;
                     if (care.Running.IsCompleted)
-                        care.Running = Task.Run(() => CareAsync(partition, peer, care, cancellationToken), CancellationToken.None);
+                        care.Running = Task.Run(() => CareAsync(partition, peer, care, round, cancellationToken), CancellationToken.None);
                 }
             }
 
@@ -125,7 +130,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     /// <summary>Spread over the first period, so that a silo that starts does not compare everything at once.</summary>
     private TimeSpan FirstLook(int partition) => runtime.Options.AntiEntropy.Period * (partition + 1) / runtime.Keys.Count;
 
-    private async Task CareAsync(int partition, SiteId peer, Care care, CancellationToken cancellationToken)
+    private async Task CareAsync(int partition, SiteId peer, Care care, long round, CancellationToken cancellationToken)
     {
         var isKnown = false;
         try
@@ -135,6 +140,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             care.Expect(inbox.NeedsState);
             if (inbox.IsInDebt) await TellAsync(partition, peer, inbox.Owed, cancellationToken);
             if (inbox.NeedsState) await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
+            else if (round > care.Round) await SpreadAsync(partition, peer, care, round, cancellationToken);
             else if (care.IsDue(runtime.Time)) await LookAsync(partition, peer, care, inbox, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -167,6 +173,14 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         await new TombstoneTransfer(runtime, _pace, partition, repair).RunAsync(cancellationToken);
         care.Expect(!await runtime.Store.Inbox.ReceivedStateAsync(partition, peer, asked, repair.Incarnation, shipped, cancellationToken));
         care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
+    }
+
+    /// <summary>Exchanges all that differs: a routine comparison would take a busy grain's difference for writes in flight.</summary>
+    private async Task SpreadAsync(int partition, SiteId peer, Care care, long round, CancellationToken cancellationToken)
+    {
+        var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Everything);
+        await RunAsync(repair, partition, peer, "absence", cancellationToken);
+        care.Round = round;
     }
 
     /// <summary>
@@ -280,6 +294,9 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
         public AwaitedEvents Tail { get; } = new();
 
+        /// <summary>The last <see cref="AbsenceWatch.Round"/> that was compared.</summary>
+        public long Round { get; set; }
+
         public Task Running { get; set; } = Task.CompletedTask;
 
         public Task Scrubbing { get; set; } = Task.CompletedTask;
@@ -322,37 +339,6 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
             _repair = null;
         }
     }
-}
-
-/// <summary>
-/// Counts states found damaged in the store. Observable, so that both series exist from the start: the first damage needs a baseline to
-/// show as a rise.
-/// </summary>
-/// <remarks>One meter per process: if several silos share a process, an observable value would vanish for all when the first one
-/// stops.</remarks>
-internal static class DamageMetrics
-{
-    private static readonly Meter Meter = new(ReplicationMetrics.MeterName);
-    private static long _mended;
-    private static long _unreadable;
-
-    static DamageMetrics() => Meter.CreateObservableCounter("activeactive.replication.damaged", Read, "{state}",
-        "Damaged grain states found in the store, by outcome: mended, unreadable (no other copy was available).");
-
-    /// <summary>Starts publishing the values.</summary>
-    public static void Begin()
-    {
-    }
-
-    public static void Mended() => Interlocked.Increment(ref _mended);
-
-    public static void Unreadable() => Interlocked.Increment(ref _unreadable);
-
-    private static Measurement<long>[] Read() =>
-    [
-        new(Interlocked.Read(ref _mended), new KeyValuePair<string, object?>("outcome", "mended")),
-        new(Interlocked.Read(ref _unreadable), new KeyValuePair<string, object?>("outcome", "unreadable")),
-    ];
 }
 
 /// <summary>Progress of one partition's repair with one other site.</summary>

@@ -62,7 +62,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         // Without the site link, missing data arrives only through the hubs.
         if (!runtime.Link.IsEnabled) return [];
         List<EncodedDelta>? found = null;
-        foreach (var peer in runtime.Peers)
+        foreach (var peer in runtime.MembersAndConnected)
         {
             if (isThere && _received.TryGetValue((partition, peer), out var under) && under == incarnation) continue;
             if ((await runtime.Store.Inbox.ReadAsync(partition, peer)).IsWhole) _received[(partition, peer)] = incarnation;
@@ -79,7 +79,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     public async Task<(IReadOnlyList<EncodedDelta> States, IReadOnlyList<SiteId> Silent)> FetchAllAsync(int partition, string state)
     {
         var (found, silent) = (new List<EncodedDelta>(), new List<SiteId>());
-        foreach (var peer in runtime.Peers)
+        foreach (var peer in runtime.MembersAndConnected)
         {
             try
             {

@@ -53,7 +53,7 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
         try
         {
             if (!runtime.Link.IsEnabled) return;
-            await Task.WhenAll(runtime.Peers.Select(async peer =>
+            await Task.WhenAll(runtime.SiteList.PastAndPresent(runtime.Peers).Select(async peer =>
             {
                 if (await ReceivedAsync(peer, incarnation.Value) is { } received) await CompareAsync(peer, incarnation.Value, received);
             }));

@@ -150,7 +150,7 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
 
     private async Task<FormatVote[]> AskAsync(CancellationToken stopping)
     {
-        IEnumerable<SiteId> peers = runtime.Peers;
+        IEnumerable<SiteId> peers = runtime.MembersAndConnected;
         try
         {
             // A site that an operator has removed may never answer again.

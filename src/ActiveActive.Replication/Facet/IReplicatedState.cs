@@ -78,6 +78,12 @@ public enum Ack
     /// <see cref="RemoteAcknowledgementException"/> if they cannot be reached in time, but the write stays.
     /// </summary>
     Remote = 1,
+
+    /// <summary>
+    /// When one other site's store has it too, whichever answers first. So it survives the loss of any one site, and with three or more
+    /// also succeeds while one is down. With two sites it is <see cref="Remote"/>.
+    /// </summary>
+    AnyRemote = 2,
 }
 
 /// <summary>The write is durable in this site and will reach the others, but they have not confirmed it.</summary>

@@ -131,10 +131,12 @@ internal sealed class ReplicatedClassState<T>(
     /// removed meanwhile.</exception>
     private async Task SeedAsync(IFormerStates former, IImportedState from)
     {
-        var missing = former.Sites.Where(site => !MergedClass.IsImported(merged.Value, site)).ToArray();
+        var sites = former.Sites;
+        var missing = sites.Where(site => !MergedClass.IsImported(merged.Value, site)).ToArray();
         if (missing.Length == 0) return;
         var found = new List<(SiteId Site, T? State)>();
-        foreach (var site in missing) found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId)));
+        foreach (var site in missing)
+            found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, isAdded: missing.Length < sites.Count)));
         // Nothing is stored for a grain that was only read.
         if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
         else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));

@@ -127,8 +127,10 @@ internal sealed partial class ReplicatedStateFacet<T>
         }
 
         DataLimit.ReplicatedState.Report(_context, StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
-        if (write.Ack == Ack.Remote)
-            await _runtime.ConfirmRemotelyAsync(_context.GrainId, Name, _schema, _replica.State, cancellationToken);
+        if (write.Ack != Ack.Local)
+            await RemoteAcks.ConfirmAsync(
+                _runtime, ApplyRequest.Write(_context.GrainId.ToString(), Name, new EncodedDelta(_schema, _replica.State.Encode())),
+                write.Ack, cancellationToken);
         return outcome == ChangeOutcome.Applied;
     }
 

@@ -14,7 +14,7 @@ internal sealed class ReplicationMetrics : IDisposable
 
     private static readonly string[] RefusalReasons = [nameof(EnvelopeStatus.UnknownKey), nameof(EnvelopeStatus.Forged), Misplaced];
 
-    private static readonly string[] Causes = ["missing", "lasting", "command"];
+    private static readonly string[] Causes = ["missing", "lasting", "command", "absence"];
 
     private readonly Meter _meter;
     private readonly Histogram<double> _shipDelay;

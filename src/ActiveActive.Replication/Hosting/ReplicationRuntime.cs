@@ -21,6 +21,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
 
     private readonly ReplicationOptions _options;
     private readonly Lazy<ISiteLink> _link;
+    private readonly Lazy<ISiteList?> _siteList;
     private readonly IClusterMembershipService _membership;
     private readonly ILoggerFactory _loggers;
     private readonly CancellationTokenSource _stopping = new();
@@ -49,6 +50,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         (Site, _link, _membership, Silo, Grains, Time, Metrics, _loggers) =
             (site.Site, new Lazy<ISiteLink>(services.GetRequiredService<ISiteLink>), membership, silo.SiloAddress, grains, time, metrics,
                 loggers);
+        _siteList = new(services.GetService<ISiteList>);
         Keys = _options.Store.Keys;
         (Directory, Remembered) = (directory, remembered);
         Memory = new MemoryAge((long)(_options.MaxMemoryAge.TotalSeconds * time.TimestampFrequency));
@@ -126,6 +128,15 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public IEnumerable<SiteId> Peers => _options.Peers.Keys;
     public PartitionMap Map => _map;
 
+    /// <summary>Null without an arbiter.</summary>
+    public ISiteList? SiteList => _siteList.Value;
+
+    /// <summary>The peers that take part. Nothing waits for the others.</summary>
+    public SiteId[] Members => SiteList.Members(Peers);
+
+    /// <summary>The members, and any other peer that is connected, and so may have writes.</summary>
+    public IEnumerable<SiteId> MembersAndConnected => _options.Peers.Count < 2 ? Peers : Members.Union(Peers.Where(IsConnected));
+
     /// <summary>Bytes of one page for another site. Leaves room in a message for the entry that fills the page, and for encoding.</summary>
     public int PageBytes { get; }
 
@@ -162,21 +173,13 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             && Interlocked.CompareExchange(ref _clockWarnedAt, Time.GetTimestamp(), last) == last;
     }
 
+    public bool IsConnected(SiteId peer) => Link.Peers.Any(other => other.Site == peer && other.Status.IsConnected);
+
     /// <summary>Name of a site's hub, under which its events are signed.</summary>
     public string HubName(SiteId site) => _hubs[site].Name;
 
     /// <summary>Number of partitions of a site's hub.</summary>
     public int HubPartitions(SiteId site) => _hubs[site].Partitions;
-
-    /// <summary>Pushes a state to the other sites now and waits until they have it.</summary>
-    /// <exception cref="RemoteAcknowledgementException">One did not confirm in time.</exception>
-    public async Task ConfirmRemotelyAsync<T>(
-        GrainId grain, string state, int schema, Crdts.Causal<T> value, CancellationToken cancellationToken)
-        where T : class, Crdts.IDotStore<T>
-    {
-        var request = ApplyRequest.Write(grain.ToString(), state, new EncodedDelta(schema, value.Encode()));
-        await Task.WhenAll(Peers.Select(peer => ConfirmAsync(peer, request, cancellationToken)));
-    }
 
     public async ValueTask DisposeAsync()
     {
@@ -201,29 +204,6 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             ?? hub.ConnectionString?.Split(';').FirstOrDefault(
                 p => p.StartsWith(EntityPath, StringComparison.OrdinalIgnoreCase))?[EntityPath.Length..] ?? "";
         return (ReplicatedKeys.Qualify(name, Keys.Count), hub.PartitionCount ?? ReplicationOptions.DefaultHubPartitions);
-    }
-
-    private async Task ConfirmAsync(SiteId peer, byte[] request, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var response = new System.Buffers.ArrayBufferWriter<byte>(8);
-            var link = Link.GetPeer(peer);
-            // A connection being reopened is worth waiting for; the call itself reports any other problem.
-            await link.WaitForConnectionAsync(cancellationToken).WaitAsync(_options.RemoteAckTimeout, Time, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            cancellationToken.ThrowIfCancellationRequested();
-            await link.CallAsync(ApplyHandler.Name, request, response, _options.RemoteAckTimeout, cancellationToken);
-            if (response.WrittenCount != 1
-                || (MergeAnswer)response.WrittenSpan[0] is not (MergeAnswer.Applied or MergeAnswer.AlreadyApplied))
-                throw new RemoteAcknowledgementException(
-                    $"site {peer} refused the write: {(response.WrittenCount == 1 ? (MergeAnswer)response.WrittenSpan[0] : "no answer")}.");
-        }
-        catch (SiteLinkException error)
-        {
-            throw new RemoteAcknowledgementException(
-                $"the write is durable in site {Site}; site {peer} did not confirm it: {error.Message}", error);
-        }
     }
 
     private async Task ConnectAsync(CancellationToken cancellationToken)

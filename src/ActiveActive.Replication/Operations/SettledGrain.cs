@@ -10,45 +10,80 @@ namespace ActiveActive.Replication;
 /// <remarks>While a partition moves to another silo, an event that the old silo is still shipping may count as applied early, until it
 /// arrives.</remarks>
 [GrainType("aa.settled"), Reentrant]
-internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledGrain
+internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledGrain, IWatermarkGrain
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
     private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
-    private SettledHistory _history = new();
+
+    /// <summary>For each other site; for this one if it has no peer, which then has nobody to wait for.</summary>
+    private readonly Dictionary<SiteId, SettledHistory> _histories = [];
     private string[] _incarnations = [];
-    private Task<DateTimeOffset?> _asking = Task.FromResult<DateTimeOffset?>(null);
+    private Task<Dictionary<SiteId, DateTimeOffset?>> _asking = Task.FromResult(new Dictionary<SiteId, DateTimeOffset?>());
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
 
-    /// <summary>Concurrent callers share one request.</summary>
     public async Task<SettledTime?> GetAsync()
     {
         // Nothing is replicated: no state is stale from lag, and local writes exist nowhere else.
-        if (_runtime is null) return new SettledTime(DateTimeOffset.MinValue, TimeSpan.Zero);
-        var asked = _runtime.Time.GetUtcNow();
-        if (await (_asking.IsCompleted ? _asking = AskAsync() : _asking) is not { } until) return null;
-        return new SettledTime(until, until < asked ? asked - until : TimeSpan.Zero);
+        if (await ListAsync() is not { } each) return new SettledTime(DateTimeOffset.MinValue, TimeSpan.Zero);
+        return each.Any(mark => mark.Time is null) ? null : each.MinBy(mark => mark.Time!.Value.Until).Time;
     }
 
-    private async Task<DateTimeOffset?> AskAsync()
+    /// <summary>Concurrent callers share one request.</summary>
+    public async Task<Watermark[]?> ListAsync()
+    {
+        if (_runtime is null) return null;
+        var asked = _runtime.Time.GetUtcNow();
+        var answers = await (_asking.IsCompleted ? _asking = AskAsync() : _asking);
+        return [.. answers.Select(answer => new Watermark(
+            answer.Key, answer.Value is { } until ? new SettledTime(until, until < asked ? asked - until : TimeSpan.Zero) : null))];
+    }
+
+    private static bool IsSilence(Exception error) =>
+        error is StoreException or SiteLinkException or TimeoutException or ActiveActiveException;
+
+    private async Task<Dictionary<SiteId, DateTimeOffset?>> AskAsync()
+    {
+        SiteId[] sites = [.. Runtime.MembersAndConnected.DefaultIfEmpty(Runtime.Site)];
+        try
+        {
+            await LookAsync(sites);
+        }
+        catch (Exception error) when (IsSilence(error))
+        {
+            return sites.ToDictionary(site => site, _ => (DateTimeOffset?)null);
+        }
+
+        return sites.Zip(await Task.WhenAll(sites.Select(UntilAsync))).ToDictionary();
+    }
+
+    private async Task LookAsync(SiteId[] sites)
+    {
+        // Shipped writes count as waiting until the store is told, which happens only now and then.
+        await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
+        var at = Runtime.Time.GetUtcNow();
+        var wasMoving = Runtime.Store.IsMoving;
+        var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(0, Runtime.Keys.Count));
+        // Ship numbers begin again with each.
+        string[] incarnations = [.. counts.Select(c => Runtime.Store.IncarnationOf(c.Partition))];
+        if (!_incarnations.SequenceEqual(incarnations)) _histories.Clear();
+        _incarnations = incarnations;
+        foreach (var site in sites) _histories.TryAdd(site, new());
+        if (wasMoving || Runtime.Store.IsMoving || counts.Any(c => c.Incarnation != incarnations[c.Partition] && c.Incarnation is not ""))
+            return;
+        long[] shipped = [.. counts.Select(c => c.Confirmed)];
+        foreach (var site in sites) _histories[site].Saw(at, counts.Select(c => c.OldestDirty), shipped);
+    }
+
+    private async Task<DateTimeOffset?> UntilAsync(SiteId site)
     {
         try
         {
-            // Shipped writes count as waiting until the store is told, which happens only now and then.
-            await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
-            var at = Runtime.Time.GetUtcNow();
-            var wasMoving = Runtime.Store.IsMoving;
-            var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(0, Runtime.Keys.Count));
-            // Ship numbers begin again with each.
-            string[] incarnations = [.. counts.Select(c => Runtime.Store.IncarnationOf(c.Partition))];
-            if (!_incarnations.SequenceEqual(incarnations)) (_incarnations, _history) = (incarnations, new());
-            if (!wasMoving && !Runtime.Store.IsMoving && counts.All(c => c.Incarnation == incarnations[c.Partition] || c.Incarnation is ""))
-                _history.Saw(at, counts.Select(c => c.OldestDirty), [.. counts.Select(c => c.Confirmed)]);
-            return _history.Until(await Task.WhenAll(Runtime.Peers.Select(AppliedAsync)));
+            return _histories[site].Until(site == Runtime.Site ? [] : [await AppliedAsync(site)]);
         }
-        catch (Exception error) when (error is StoreException or SiteLinkException or TimeoutException or ActiveActiveException)
+        catch (Exception error) when (IsSilence(error))
         {
             return null;
         }

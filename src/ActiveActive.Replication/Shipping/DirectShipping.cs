@@ -27,21 +27,12 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
         var (stopping, pause) = (runtime.Stopping, AfterFailure);
         try
         {
-            SiteId[] sites = [.. runtime.Peers.Intersect(await runtime.Sites.OthersAsync(stopping))];
-            // Not for ever: an operator may remove the site.
-            await Task.WhenAll(sites.Select(site => runtime.Link.GetPeer(site).WaitForConnectionAsync(stopping)))
-                .WaitAsync(Patience, runtime.Time, stopping);
-            await _turns.WaitAsync(stopping);
-            try
-            {
-                if (await PushAsync(partition, grain, pending, sites, stopping) is not { } refusal) return true;
-                LogNotShipped(logger, grain, refusal);
-                pause = AfterRefusal;
-            }
-            finally
-            {
-                _turns.Release();
-            }
+            // Each by itself, so that a site that is down keeps it from no other.
+            var sites = runtime.Members.Intersect(await runtime.Sites.OthersAsync(stopping));
+            var refusals = await Task.WhenAll(sites.Select(site => ShipAsync(partition, grain, pending, site, stopping)));
+            if (Array.Find(refusals, refusal => refusal is not null) is not { } first) return true;
+            LogNotShipped(logger, grain, first);
+            pause = AfterRefusal;
         }
         catch (Exception error)
         {
@@ -54,8 +45,23 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
 
     public void Dispose() => _turns.Dispose();
 
-    /// <returns>Why a site does not have it; null if all do.</returns>
-    private async Task<string?> PushAsync(int partition, string grain, PendingShipment pending, SiteId[] sites, CancellationToken stopping)
+    private async Task<string?> ShipAsync(int partition, string grain, PendingShipment pending, SiteId site, CancellationToken stopping)
+    {
+        // Not for ever: an operator may remove the site.
+        await runtime.Link.GetPeer(site).WaitForConnectionAsync(stopping).WaitAsync(Patience, runtime.Time, stopping);
+        await _turns.WaitAsync(stopping);
+        try
+        {
+            return await PushAsync(partition, grain, pending, site, stopping);
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
+
+    /// <returns>Why the site does not have it; null if it does.</returns>
+    private async Task<string?> PushAsync(int partition, string grain, PendingShipment pending, SiteId site, CancellationToken stopping)
     {
         var incarnation = runtime.Store.IncarnationOf(partition);
         var record = await runtime.Store.ReadAsync(grain, stopping);
@@ -68,16 +74,10 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
         if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != runtime.Store.IncarnationOf(partition))
             throw new InvalidOperationException("the grain or its store has begun a new life meanwhile.");
         var request = PushHandler.WriteRequest(partition, incarnation, [(grain, record)]);
-        foreach (var site in sites)
-        {
-            var answer = PushHandler.ReadAnswer(await runtime.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
-                .Single().Answer;
-            if (answer > MergeAnswer.AlreadyApplied)
-                return $"site {site} answered {answer}. "
-                    + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");
-        }
-
-        return null;
+        var answer = PushHandler.ReadAnswer(await runtime.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
+            .Single().Answer;
+        return answer <= MergeAnswer.AlreadyApplied ? null : $"site {site} answered {answer}. "
+            + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");
     }
 
     [LoggerMessage(20, LogLevel.Warning,

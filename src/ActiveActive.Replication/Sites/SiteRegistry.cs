@@ -39,8 +39,8 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
         return [.. known.Where(s => s.IsRegistered && s.Site != runtime.Site).Select(s => s.Site).Concat(forgotten).Order()];
     }
 
-    /// <summary>Removes a site: from now on, tombstones are collected without its confirmation.</summary>
-    /// <exception cref="ConflictException">It is this site, or is not registered.</exception>
+    /// <summary>Removes a site, at the arbiter too: from now on, tombstones are collected without its confirmation.</summary>
+    /// <exception cref="ConflictException">It is this site, is not registered, or is needed for strong state.</exception>
     /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RemoveAsync(SiteId site, string by, string reason)
     {
@@ -48,6 +48,7 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
             $"site {site} cannot remove itself: remove it from the other sites, and stop it.");
         if (!(await ListAsync()).Any(s => s.Site == site && s.IsRegistered))
             throw new ConflictException($"site {site} is not registered at site {runtime.Site}.");
+        if (runtime.SiteList is { } list) await list.RemoveAsync(site, by, reason);
         return await RecordAsync(new RegisteredSite(site, false, runtime.Time.GetUtcNow(), by, reason));
     }
 
@@ -55,9 +56,15 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     /// Registers a new or returning site and triggers a full comparison with it: its writes under lives that are not over are merged, and
     /// it forgets the rest.
     /// </summary>
+    /// <exception cref="ConflictException">A silo does not know it.</exception>
     /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RegisterAsync(SiteId site, string by, string reason)
     {
+        // No tombstone could be collected any more.
+        if (site != runtime.Site && !runtime.Peers.Contains(site))
+            throw new ConflictException(
+                $"site {runtime.Site} knows no site {site}: give its silos SiteLink:Peers:{site} and Replication:Hubs:{site} first.");
+        if (runtime.SiteList is { } list) await list.ReadmitAsync(site);
         var kept = await RecordAsync(new RegisteredSite(site, true, runtime.Time.GetUtcNow(), by, reason));
         var asked = site == runtime.Site ? runtime.Peers : runtime.Peers.Where(peer => peer == site);
         await Task.WhenAll(

@@ -75,7 +75,8 @@ internal sealed record FailoverPolicy
         if (Steps.IsDefaultOrEmpty || Steps.Length > TrafficShift.MaxSteps || Steps[^1] != 100 || Steps.Any(s => s is < 1 or > 100))
             return new("failover.share",
                 $"callers come back in 1 to {TrafficShift.MaxSteps} steps, each from 1 to 100 %, and the last one is 100.");
-        foreach (var site in Sites)
+        // A site that has come back keeps its entry, and may have been removed since.
+        foreach (var site in Sites.Where(s => s.Phase != FailoverPhase.Serving))
             if (!sites.Contains(site.Site))
                 return new("failover.sites", $"site '{site.Site}' does not exist; the sites are {string.Join(", ", sites)}.");
         return Sites.Any(s => s.Share == 0) && sites.All(s => drained.Contains(s) || Of(s).Share == 0)

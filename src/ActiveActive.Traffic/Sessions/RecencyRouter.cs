@@ -88,7 +88,12 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         var other = snapshot.IndexOf(mark.Site);
         // A site that is down can neither report its progress nor take the call.
         if (snapshot.Sites[other].Health == SiteHealth.Down) return -1;
-        if (session.WhenBehind == WhenBehind.WaitAndForward) await _settled.WaitAsync(other, mark.Time, session.Wait).ConfigureAwait(false);
+        if (session.WhenBehind == WhenBehind.WaitAndForward)
+            await Task.WhenAll(
+                from write in session.Marks.Writes
+                let writer = snapshot.IndexOf(write.Site)
+                where writer >= 0 && writer != next && snapshot.Sites[writer].Health != SiteHealth.Down
+                select _settled.WaitAsync(writer, next, write.Time, session.Wait)).ConfigureAwait(false);
         var known = _settled.Read();
         // Stay, and report the staleness, when the caller prefers a site or the other site lacks a write of the session too.
         return Missed(session.Marks, next, known) is null || !wish.PreferSite.IsNone || Missed(session.Marks, other, known) is not null
@@ -100,7 +105,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
     {
         var snapshot = state.Snapshot;
         foreach (var mark in marks.Writes)
-            if (snapshot.IndexOf(mark.Site) is >= 0 and var other && other != site && !SettledSites.Has(known, other, mark.Time))
+            if (snapshot.IndexOf(mark.Site) is >= 0 and var other && other != site && !_settled.Has(known, other, site, mark.Time))
                 return mark;
         return null;
     }
@@ -156,115 +161,4 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         $"site {clusters[site].Site} may lack what other sites acknowledged "
         + (age == TimeSpan.MaxValue ? "recently: they have not reported their progress. " : $"in the last {age.TotalMilliseconds:0} ms. ")
         + $"The call asked for at most {bound.TotalMilliseconds:0} ms: retry, or allow more.");
-}
-
-/// <summary>
-/// For each site, the time up to which all its acknowledged writes are known to be at the others, in Unix ms. Polls only while a session
-/// needs it. Safe for concurrent use.
-/// </summary>
-internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, TimeProvider time)
-{
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-
-    private readonly Lock _gate = new();
-    private readonly long[] _until = new long[clusters.Count];
-
-    /// <summary>The same on this process's monotonic clock, with the time of the answer. Guarded by the lock.</summary>
-    private readonly (long Until, long Answered)?[] _recent = new (long, long)?[clusters.Count];
-    private readonly Task[] _asking = [.. clusters.Select(_ => Task.CompletedTask)];
-
-    /// <summary>What is known at this moment, by site.</summary>
-    public long[] Read()
-    {
-        var known = new long[_until.Length];
-        for (var i = 0; i < known.Length; i++) known[i] = Interlocked.Read(ref _until[i]);
-        return known;
-    }
-
-    /// <summary>Polls a site until its writes up to a time have reached the others, or the wait ends.</summary>
-    public async Task WaitAsync(int site, long at, TimeSpan wait)
-    {
-        // No site can confirm it before the clock margin has passed.
-        if (at + SessionScope.ClockMargin.TotalMilliseconds > (time.GetUtcNow() + wait).ToUnixTimeMilliseconds()) return;
-        for (var started = time.GetTimestamp(); !Has(Read(), site, at) && wait > time.GetElapsedTime(started);)
-        {
-            var left = wait - time.GetElapsedTime(started);
-            await Task.WhenAny(Ask(site), Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)).ConfigureAwait(false);
-            if (!Has(Read(), site, at)) await Task.Delay(Pause, time).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Whether a site's writes up to a time have reached the others.</summary>
-    public static bool Has(long[] known, int site, long at) => known[site] - (long)SessionScope.ClockMargin.TotalMilliseconds >= at;
-
-    /// <summary>
-    /// Each site's staleness at a moment, relative to the others' acknowledged writes; <see cref="TimeSpan.MaxValue"/> if one of them has
-    /// never reported.
-    /// </summary>
-    public TimeSpan[] Ages(long moment)
-    {
-        var ages = new TimeSpan[_recent.Length];
-        lock (_gate)
-            for (var site = 0; site < ages.Length; site++)
-                for (var other = 0; other < ages.Length; other++)
-                {
-                    if (other == site) continue;
-                    var age = _recent[other] is { } known ? time.GetElapsedTime(known.Until, moment) : TimeSpan.MaxValue;
-                    if (age > ages[site]) ages[site] = age;
-                }
-
-        return ages;
-    }
-
-    /// <summary>Time since the newest of the answers that <see cref="Ages"/> uses.</summary>
-    public TimeSpan SinceAnswered()
-    {
-        lock (_gate)
-            return _recent.Max(r => r?.Answered) is { } answered ? time.GetElapsedTime(answered) : TimeSpan.MaxValue;
-    }
-
-    /// <summary>Polls until a site is known to be within a staleness bound, or the wait ends.</summary>
-    /// <param name="site">The site.</param>
-    /// <param name="moment">The moment from which the bound counts back.</param>
-    /// <param name="bound">The staleness allowed.</param>
-    /// <param name="wait">How long to wait while another site has it.</param>
-    /// <param name="longest">How long to wait while none is known to.</param>
-    public async Task WaitAsync(int site, long moment, TimeSpan bound, TimeSpan wait, TimeSpan longest)
-    {
-        for (var started = time.GetTimestamp(); ;)
-        {
-            var ages = Ages(moment);
-            var left = (ages.Any(age => age <= bound) ? wait : longest) - time.GetElapsedTime(started);
-            if (ages[site] <= bound || left <= TimeSpan.Zero) return;
-            await Task.WhenAny(Task.WhenAll(Enumerable.Range(0, ages.Length).Select(Ask)), Task.Delay(left, time)).ConfigureAwait(false);
-            if (Ages(moment)[site] > bound) await Task.Delay(Pause, time).ConfigureAwait(false);
-        }
-    }
-
-    private Task Ask(int site)
-    {
-        lock (_gate) return _asking[site].IsCompleted ? _asking[site] = Task.Run(() => AskAsync(site)) : _asking[site];
-    }
-
-    private async Task AskAsync(int site)
-    {
-        try
-        {
-            var asked = time.GetTimestamp();
-            if (clusters[site].Client is not { } client
-                || await client.GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(Patience, time).ConfigureAwait(false) is not { } settled)
-                return;
-            Interlocked.Exchange(ref _until[site], Math.Max(Interlocked.Read(ref _until[site]), settled.Until.ToUnixTimeMilliseconds()));
-            // A write's time comes from the clock of the silo that made it.
-            var age = settled.Age > TimeSpan.Zero ? settled.Age + SessionScope.ClockMargin : TimeSpan.Zero;
-            var until = asked - (long)(age.TotalSeconds * time.TimestampFrequency);
-            lock (_gate)
-                if (_recent[site] is not { } known || known.Until < until) _recent[site] = (until, time.GetTimestamp());
-        }
-        catch (Exception)
-        {
-            // Any failure leaves it unknown: the call then goes to the site that has the write, or reports the staleness.
-        }
-    }
 }

@@ -12,17 +12,17 @@ internal static class SitesCommands
     public static Command Create(CommonOptions common)
     {
         var root = new Command(
-            "sites", "List, register or remove the sites that take part in replication. Tombstones are deleted once all registered "
-                + "sites have confirmed them.");
+            "sites", "List, register or remove the sites that take part. Each has a copy of all shared state, and tombstones are deleted "
+                + "once all have confirmed them.");
         root.Subcommands.Add(List(common));
         root.Subcommands.Add(
             Act(common, "register",
-                "Register a new or previously removed site, and compare all state with it. Exits 1 if a site did not apply "
+                "Register a previously removed site, and compare all state with it. Exits 1 if a site did not apply "
                 + "the change; rerun it then.", remove: false));
         root.Subcommands.Add(Act(
             common, "remove",
-            "Remove a site that will not return soon, so that the others can delete tombstones without it. Its writes to grains they have "
-            + "deleted are lost. Exits 1 if a site did not apply the change; rerun it then.",
+            "Remove a site, so that nothing waits for it and the others can delete tombstones. Its writes to grains they have deleted are "
+            + "lost. Refused while it owns strong state, or has the only copy. Exits 1 if a site did not apply the change; rerun it then.",
             remove: true));
         return root;
     }

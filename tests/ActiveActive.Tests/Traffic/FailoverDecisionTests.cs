@@ -200,6 +200,8 @@ public sealed class FailoverDecisionTests
         Assert.Equal("failover.backAfterAtMostSeconds", FieldOf(Automatic with { BackAfterAtMost = TimeSpan.FromSeconds(1) }));
         Assert.Equal("failover.sites", FieldOf(Automatic.With(Lost).With(Lost with { Site = A })));
         Assert.Null(FieldOf(Automatic.With(Lost)));
+        Assert.Equal("failover.sites", FieldOf(Automatic.With(Lost with { Site = SiteId.Parse("gone") })));
+        Assert.Null(FieldOf(Automatic.With(new SiteFailover { Site = SiteId.Parse("gone") })));
         Assert.Equal(
             "failover.sites", (TrafficPolicy.Initial with { Failover = Automatic.With(Lost), Drained = [A] }).FindProblem([A, B])?.Field);
     }

@@ -14,7 +14,7 @@ public sealed class SettledSitesTests
         var sites = new SettledSites([], time);
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
 
-        await sites.WaitAsync(0, now, TimeSpan.FromMilliseconds(100));
-        await Assert.ThrowsAsync<IndexOutOfRangeException>(() => sites.WaitAsync(0, now - 150, TimeSpan.FromMilliseconds(100)));
+        await sites.WaitAsync(0, 1, now, TimeSpan.FromMilliseconds(100));
+        await Assert.ThrowsAsync<IndexOutOfRangeException>(() => sites.WaitAsync(0, 1, now - 150, TimeSpan.FromMilliseconds(100)));
     }
 }

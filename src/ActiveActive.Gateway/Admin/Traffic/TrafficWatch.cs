@@ -43,9 +43,11 @@ internal sealed class TrafficWatch(
         if (sites.Count < 2) return TimeSpan.Zero;
         try
         {
-            var settled = await Task.WhenAll(sites.Select(site =>
-                clusters.GetCluster(site).GetGrain<ISettledGrain>(0).GetAsync().WaitAsync(Patience, time, stop)));
-            return settled.Any(s => s is null) ? null : settled.Max(s => s!.Value.Age);
+            var marks = await Task.WhenAll(sites.Select(site =>
+                Watermarks.AskAsync(clusters.GetCluster(site), [.. settings.Sites.All.Where(other => other != site)])
+                    .WaitAsync(Patience, time, stop)));
+            SettledTime?[] settled = [.. marks.SelectMany(of => of).Where(mark => sites.Contains(mark.Site)).Select(mark => mark.Time)];
+            return settled.Length == 0 || settled.Contains(null) ? null : settled.Max(s => s!.Value.Age);
         }
         catch (Exception) when (!stop.IsCancellationRequested)
         {

@@ -1,0 +1,55 @@
+using System.Buffers;
+using ActiveActive.Protocol.Replication;
+using ActiveActive.SiteLink;
+
+namespace ActiveActive.Replication;
+
+/// <summary>Pushes a state to the other sites at once, for a write that waits for them.</summary>
+internal static class RemoteAcks
+{
+    /// <summary>Waits until all other sites have it, or with <see cref="Ack.AnyRemote"/> one.</summary>
+    /// <param name="runtime">The silo's.</param>
+    /// <param name="request">An <see cref="ApplyRequest"/>.</param>
+    /// <param name="ack">Whom to wait for.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="RemoteAcknowledgementException">They did not confirm in time.</exception>
+    public static async Task ConfirmAsync(ReplicationRuntime runtime, byte[] request, Ack ack, CancellationToken cancellationToken)
+    {
+        Task[] asked = [.. runtime.Members.Select(peer => ConfirmAsync(runtime, peer, request, cancellationToken))];
+        var all = Task.WhenAll(asked);
+        if (ack == Ack.AnyRemote)
+        {
+            all.Ignore();
+            await foreach (var answered in Task.WhenEach(asked))
+                if (answered.IsCompletedSuccessfully) return;
+        }
+
+        await all;
+    }
+
+    private static async Task ConfirmAsync(ReplicationRuntime runtime, SiteId peer, byte[] request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (response, timeout) = (new ArrayBufferWriter<byte>(8), runtime.Options.RemoteAckTimeout);
+            var link = runtime.Link.GetPeer(peer);
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            // A connection being reopened is worth waiting for; the call itself reports any other problem.
+            await link.WaitForConnectionAsync(waiting.Token).WaitAsync(timeout, runtime.Time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            // Or every write would leave a waiter behind for as long as the site is down.
+            await waiting.CancelAsync();
+            cancellationToken.ThrowIfCancellationRequested();
+            await link.CallAsync(ApplyHandler.Name, request, response, timeout, cancellationToken);
+            if (response.WrittenCount != 1
+                || (MergeAnswer)response.WrittenSpan[0] is not (MergeAnswer.Applied or MergeAnswer.AlreadyApplied))
+                throw new RemoteAcknowledgementException(
+                    $"site {peer} refused the write: {(response.WrittenCount == 1 ? (MergeAnswer)response.WrittenSpan[0] : "no answer")}.");
+        }
+        catch (SiteLinkException error)
+        {
+            throw new RemoteAcknowledgementException(
+                $"the write is durable in site {runtime.Site}; site {peer} did not confirm it: {error.Message}", error);
+        }
+    }
+}
