@@ -17,7 +17,7 @@ using Orleans.Runtime;
 
 namespace ActiveActive.Testing;
 
-/// <summary>One of two sites in a test.</summary>
+/// <summary>One of the sites in a test.</summary>
 public sealed class TestSite
 {
     private readonly InMemorySite _memory;
@@ -34,7 +34,7 @@ public sealed class TestSite
         _names = [.. Enumerable.Range(1, options.Silos).Select(number => $"{memory.Id}-{number}")];
     }
 
-    /// <summary>Its id: <c>a</c> or <c>b</c>.</summary>
+    /// <summary>Its id, such as <c>a</c>.</summary>
     public SiteId Id => _memory.Id;
 
     /// <summary>The clock of its silos.</summary>
@@ -69,9 +69,9 @@ public sealed class TestSite
         var store = Services.GetRequiredService<ReplicationRuntime>().Store;
         for (var partition = 0; partition < store.Keys.Count; partition++)
             while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
-                await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
         while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }))
-            await Task.Delay(TwoSites.Pause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Completes once its silos have seen all that run. Features such as the outbox wait for that.</summary>
@@ -79,7 +79,7 @@ public sealed class TestSite
     {
         foreach (var engine in _silos.OfType<WebApplication>().Select(s => s.Services.GetRequiredService<StrongStateRuntime>().Engine))
             while (!engine.Format.IsKnown)
-                await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TwoSites.Pause, cancellationToken)).ConfigureAwait(false);
+                await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TestSites.Pause, cancellationToken)).ConfigureAwait(false);
     }
 
     /// <summary>Its parts outside the silos.</summary>
@@ -183,6 +183,8 @@ public sealed class TestSite
         }
         catch
         {
+            // Disposed of without a stop, Orleans' grain directory would spin for as long as the process lives.
+            await app.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await app.DisposeAsync().ConfigureAwait(false);
             throw;
         }

@@ -25,6 +25,18 @@ class Mutant(NamedTuple):
 
 
 MUTANTS = [
+    Mutant("G11-keeps-a-lost-sites-writes-to-itself", "Write_ThatReachedOneSurvivor", f"{REPLICATED}/AntiEntropy/AntiEntropyAgent.cs",
+           "round > care.Round", "!MUTANT && CODE"),
+    Mutant("S21-drops-the-third-store", "TakeOver_FromALostSite", f"{STRONG}/Core/Silo/SiloOwnership.Proposals.cs",
+           "m.Site != lost", "!MUTANT && CODE"),
+    Mutant("O5-removes-the-last-copy", "Remove_SiteHasTheOnlyCopy", f"{STRONG}/Sites/SiteList.cs",
+           "listed.CountOnlyIn(site)", "(MUTANT ? 0 : CODE)"),
+    Mutant("O5-admits-a-site-that-silos-do-not-know", "NewSite_ASiloDoesNotKnowIt", f"{STRONG}/Sites/SiteAdmission.cs",
+           "listed.Unaware(engine.Site)", "MUTANT ? [] : CODE"),
+    Mutant("O5-admits-a-second-site-of-one-name", "SecondSite_UnderTheName", f"{STRONG}/Store/StrongStoreAdmission.cs",
+           "NeedsMark && recorded", "!MUTANT && CODE"),
+    Mutant("O5-repairs-without-a-store", "Repair_ThreeSites", "src/Operator/Ownership/PowerLossRepair.cs",
+           "listed.Members.Except", "listed.Members.Where(_ => !MUTANT).Except"),
     Mutant("G3-forgets-the-other-site", "Store_EmptiedUnderRunningSilos", f"{REPLICATED}/Sites/SiteRegistry.cs",
            "Concat(forgotten)", "Concat(MUTANT ? [] : forgotten)"),
     Mutant("G10-trusts-a-late-write", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Store/GrainCommits.cs",

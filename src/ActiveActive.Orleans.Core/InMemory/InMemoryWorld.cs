@@ -25,14 +25,14 @@ internal sealed class InMemoryWorld : IAsyncDisposable
         IEnumerable<SiteId> sites, TimeProvider time, int seed = 1, int hubPartitions = ReplicationOptions.DefaultHubPartitions,
         long? hubBytes = null)
     {
-        (Hubs, Links) = (new VolatileNetwork(time, seed), new VolatileLinks(new VolatileNetwork(time, seed)));
+        (Hubs, Links) = (new VolatileNetworks(time, seed), new VolatileLinks(new VolatileNetworks(time, seed)));
         Sites = sites.ToDictionary(site => site, site => new InMemorySite(this, site, hubPartitions, hubBytes));
     }
 
     public IReadOnlyDictionary<SiteId, InMemorySite> Sites { get; }
 
-    /// <summary>The network between silos and the other sites' hubs.</summary>
-    public VolatileNetwork Hubs { get; }
+    /// <summary>The networks between silos and the other sites' hubs.</summary>
+    public VolatileNetworks Hubs { get; }
 
     /// <summary>How the sites' silos call each other.</summary>
     public VolatileLinks Links { get; }
@@ -49,7 +49,8 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <param name="cancellationToken">Cancels it.</param>
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
-        var stores = Sites.Values.ToDictionary(site => site.Id, site => DurableStrongStore.Open(
+        var known = settings.Peers.Prepend(settings.Site).Select(site => Sites[site]);
+        var stores = known.ToDictionary(site => site.Id, site => DurableStrongStore.Open(
             site.ReachStore(settings.Store.CommandTimeout), settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
             NullLogger.Instance));
         try
@@ -69,7 +70,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         foreach (var site in Sites.Values) site.Store.Stop();
-        Links.Network.Dispose();
+        Links.Networks.Dispose();
         Hubs.Dispose();
         Ports.Dispose();
         return ValueTask.CompletedTask;
@@ -95,8 +96,12 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 
     public VolatileMembership Members { get; } = new();
 
-    /// <summary>The other sites.</summary>
-    public IReadOnlyCollection<SiteId> Others => [.. world.Sites.Keys.Where(other => other != site)];
+    /// <summary>The other sites that its silos know, from their next start; by default all.</summary>
+    public IReadOnlyCollection<SiteId> Others
+    {
+        get => field ?? [.. world.Sites.Keys.Where(other => other != site)];
+        set;
+    }
 
     /// <summary>Fills in the settings that a silo would otherwise need.</summary>
     public void FillIn(SiloOptions silo, StoreOptions store)
@@ -123,6 +128,6 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
     {
         (options.Hub, options.PartitionCount) = ("replication", hubPartitions);
         options.Memory = world.Sites[hub].Hub;
-        options.WayToMemory = hub == site ? null : world.Hubs;
+        options.WayToMemory = hub == site ? null : world.Hubs.Between(site, hub);
     }
 }

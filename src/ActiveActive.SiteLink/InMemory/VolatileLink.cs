@@ -82,14 +82,14 @@ internal sealed partial class VolatileLink(
 }
 
 /// <summary>The in-process silos of all sites, for the site link to look up. Thread-safe.</summary>
-internal sealed class VolatileLinks(VolatileNetwork network)
+internal sealed class VolatileLinks(VolatileNetworks networks)
 {
     private readonly Lock _gate = new();
     private readonly List<VolatileLink> _silos = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The network between sites.</summary>
-    public VolatileNetwork Network => network;
+    /// <summary>The networks between sites.</summary>
+    public VolatileNetworks Networks => networks;
 
     /// <summary>The silo that answers for a site; null when none is there.</summary>
     public VolatileLink? Find(SiteId site)
@@ -103,8 +103,8 @@ internal sealed class VolatileLinks(VolatileNetwork network)
     /// <summary>Unregisters a silo.</summary>
     public void Remove(VolatileLink silo) => Change(silos => silos.Remove(silo));
 
-    /// <summary>Completes when a silo of the site can be reached.</summary>
-    public async Task WhenReachableAsync(SiteId site, CancellationToken cancellationToken)
+    /// <summary>Completes when a silo of the site can be reached over a network.</summary>
+    public async Task WhenReachableAsync(SiteId site, VolatileNetwork network, CancellationToken cancellationToken)
     {
         while (true)
         {

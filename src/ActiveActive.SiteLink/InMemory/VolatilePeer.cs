@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Threading.Channels;
+using ActiveActive.InMemory;
 
 namespace ActiveActive.SiteLink.InMemory;
 
@@ -9,6 +10,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     private readonly SiteId _from;
     private readonly string _fromName;
     private readonly VolatileLinks _links;
+    private readonly VolatileNetwork _network;
     private readonly TimeProvider _time;
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>(new UnboundedChannelOptions { SingleReader = true });
     private int _underWay;
@@ -16,6 +18,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     public VolatilePeer(SiteId from, string fromName, SiteId site, VolatileLinks links, TimeProvider time)
     {
         (_from, _fromName, Site, _links, _time) = (from, fromName, site, links, time);
+        _network = links.Networks.Between(from, site);
         _ = Task.Run(CarryAsync);
     }
 
@@ -25,7 +28,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     /// <inheritdoc/>
     public SiteLinkPeerStatus Status => new()
     {
-        Site = Site, IsConnected = !_links.Network.IsCut && _links.Find(Site) is not null, RemoteName = _links.Find(Site)?.Name,
+        Site = Site, IsConnected = !_network.IsCut && _links.Find(Site) is not null, RemoteName = _links.Find(Site)?.Name,
         CallsInFlight = Volatile.Read(ref _underWay),
     };
 
@@ -35,11 +38,11 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         CancellationToken cancellationToken = default)
     {
         HandlerName.Require(handler);
-        if (_links.Network.IsCut || _links.Find(Site) is null)
+        if (_network.IsCut || _links.Find(Site) is null)
             throw new SiteLinkException(
                 SiteLinkError.PeerUnreachable, CallOutcome.NotApplied, Site, $"there is no connection to site {Site}.");
         using var late = new CancellationTokenSource(deadline, _time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _links.Network.Standing);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing);
         Interlocked.Increment(ref _underWay);
         try
         {
@@ -75,7 +78,8 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     }
 
     /// <inheritdoc/>
-    public Task WaitForConnectionAsync(CancellationToken cancellationToken = default) => _links.WhenReachableAsync(Site, cancellationToken);
+    public Task WaitForConnectionAsync(CancellationToken cancellationToken = default) =>
+        _links.WhenReachableAsync(Site, _network, cancellationToken);
 
     private SiteLinkException Lost() =>
         new(SiteLinkError.ConnectionLost, CallOutcome.Unknown, Site, $"the connection to site {Site} was lost before its answer came.");
@@ -86,7 +90,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         {
             try
             {
-                if (await _links.Network.PassAsync(call.Ended).ConfigureAwait(false)) _ = HandleAsync(call);
+                if (await _network.PassAsync(call.Ended).ConfigureAwait(false)) _ = HandleAsync(call);
                 else call.Answer.TrySetException(Lost());
             }
             catch (OperationCanceledException)
@@ -104,7 +108,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
             var response = new ArrayBufferWriter<byte>();
             await silo.HandleAsync(call.Handler, new SiteLinkRequest(_from, _fromName, call.Request), response, call.Ended)
                 .ConfigureAwait(false);
-            if (!await _links.Network.PassAsync(call.Ended).ConfigureAwait(false)) throw Lost();
+            if (!await _network.PassAsync(call.Ended).ConfigureAwait(false)) throw Lost();
             call.Answer.TrySetResult(response.WrittenMemory);
         }
         catch (Exception error)

@@ -30,7 +30,7 @@ public sealed class DoctorFaultTests
     public async Task Site_ThatReadsNothing_IsTheCauseOfUnconfirmedWrites_WithItsError()
     {
         await using var world = await Examined.StartAsync("Replication:ComparePeriod=01:00:00");
-        var hubs = world.Sites.A.Memory.World.Hubs;
+        var hubs = world.Sites.A.Memory.World.Hubs.Between(world.Sites.A.Id, world.Sites.B.Id);
 
         hubs.Cut();
         await world.Sites.A.Grains.GetGrain<ILimitedReplicated>("x").Write(1);

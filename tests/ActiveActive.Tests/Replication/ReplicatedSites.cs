@@ -145,9 +145,11 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         public void LoseHub() => site.Memory.Hub.Lose();
 
         /// <summary>Cuts the link between the sites until healed. The hubs can still be reached.</summary>
-        public void CutLink() => site.Memory.World.Links.Network.Cut();
+        public void CutLink() => Link.Cut();
 
-        public void HealLink() => site.Memory.World.Links.Network.Heal();
+        public void HealLink() => Link.Heal();
+
+        private InMemory.VolatileNetwork Link => site.Memory.World.Links.Networks.Between(site.Id, site.Memory.Others.Single());
 
         public override async Task<ReplicatedStore> ReaderAsync() => _reader ??= await ReplicatedStore.ConnectAsync(
             new ReplicatedStoreOptions { ServiceId = "shop", Connection = Store.Options },

@@ -1,0 +1,154 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Replication;
+using ActiveActive.Silo;
+using ActiveActive.Simulation.Sites;
+using ActiveActive.Testing;
+using ActiveActive.Traffic;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using static ActiveActive.Tests.ManySites.SiteFixture;
+
+namespace ActiveActive.Tests.ManySites;
+
+/// <summary>S21, G11 and T3: when one of three sites is lost, the other two go on as a pair.</summary>
+public sealed class LostSiteTests
+{
+    [Fact]
+    public async Task StrongState_OwnersSiteIsKilled_IsServedWithBothOtherStores()
+    {
+        await using var sites = await StartAsync();
+        await sites["b"].InSyncAsync("abc");
+        await sites["c"].Grains.GetGrain<ITill>(1).AddAsync(OperationId.Parse("1"));
+
+        await sites["a"].KillAsync();
+        await Until.TrueAsync("a's leases to run out", () =>
+        {
+            sites.Advance(TimeSpan.FromSeconds(1));
+            return sites["c"].Services.GetRequiredService<IGroupOwnership>().Snapshot().Groups
+                .All(group => group.OwnerSite != sites["a"].Id);
+        });
+        await sites["b"].InSyncAsync("bc");
+        await sites["c"].InSyncAsync("bc");
+
+        Assert.Equal(2, await sites["b"].Grains.GetGrain<ITill>(1).AddAsync(OperationId.Parse("2")));
+        Assert.Equal(2, await sites["c"].Grains.GetGrain<ITill>(1).ReadAsync());
+    }
+
+    [Fact]
+    public async Task Write_ThatReachedOneSurvivor_SpreadsToTheOther()
+    {
+        await using var sites = await StartAsync();
+        sites.Cut("a", "c");
+        await sites["a"].Notice().PostAsync("last words", (int)Ack.AnyRemote);
+
+        await sites["a"].KillAsync();
+        sites.Advance(TimeSpan.FromSeconds(10));
+
+        await Until.AnswerAsync("site c to get a's write from b", sites["c"].Notice().ReadAsync, text => text == "last words");
+    }
+
+    [Fact]
+    public async Task Ack_OneOfTheOtherSitesIsDown_AnyRemoteSucceedsAndRemoteDoesNot()
+    {
+        await using var sites = await StartAsync();
+        await sites["b"].KillAsync();
+
+        await sites["a"].Notice().PostAsync("one", (int)Ack.AnyRemote);
+        var confirmed = await sites["c"].Notice().ReadAsync();
+        var toAll = await GivenUpAsync(sites, sites["a"].Notice().PostAsync("two", (int)Ack.Remote));
+        await sites["c"].KillAsync();
+        var toAny = await GivenUpAsync(sites, sites["a"].Notice().PostAsync("three", (int)Ack.AnyRemote));
+
+        Assert.Equal("one", confirmed);
+        Assert.Contains("site b did not confirm", toAll.Message, StringComparison.Ordinal);
+        Assert.Equal(CallOutcome.Applied, toAny.Outcome);
+    }
+
+    [Fact]
+    public async Task Session_ThirdSiteIsCutOff_MovesToTheSiteThatHasItsWritesAndNotToThatOne()
+    {
+        await using var sites = await StartAsync();
+        using var host = await ConnectAsync(sites);
+        var notice = host.Services.GetRequiredService<IMultiClusterClient>().GetGrain<INotice>("x");
+        sites.Cut("a", "c");
+        sites.Cut("b", "c");
+        using var session = SessionScope.Begin();
+        using (RouteScope.Begin(new() { Pin = sites["a"].Id })) await notice.PostAsync("mine", (int)Ack.Local);
+        var marks = session.Marks;
+
+        var inB = await Until.AnswerAsync("site b to be known to have the write", () => ReadAsync("b"), read => !read.IsBehind);
+        var inC = await ReadAsync("c");
+
+        Assert.Equal(("mine", false), inB);
+        Assert.Equal(("", true), inC);
+
+        async Task<(string Text, bool IsBehind)> ReadAsync(string site)
+        {
+            using var later = SessionScope.Begin(marks);
+            using var route = RouteScope.Begin(new() { PreferSite = sites[site].Id });
+            return (await notice.ReadAsync(), later.Behind is not null);
+        }
+    }
+
+    [Fact]
+    public async Task Watermark_OfAllSites_WaitsForTheOneThatIsCutOff()
+    {
+        await using var sites = await StartAsync();
+        sites.Cut("a", "c");
+        await sites["a"].Notice().PostAsync("mine", (int)Ack.Local);
+
+        await sites.SettledAsync([sites["a"], sites["b"]], Stop);
+
+        Assert.Null(await sites["a"].Grains.GetGrain<ISettledGrain>(0).GetAsync());
+    }
+
+    [Fact]
+    public async Task ChangeTooLargeForTheHub_OneSiteIsDown_ReachesTheOther()
+    {
+        await using var sites = await StartAsync();
+        await sites["b"].KillAsync();
+        // Past the comparisons that a lost site causes: they would carry it too.
+        for (var minute = 0; minute < 3; minute++)
+        {
+            sites.Advance(TimeSpan.FromMinutes(1));
+            await sites.SettledAsync(Stop);
+        }
+
+        var text = string.Concat(Enumerable.Range(0, 200_000));
+
+        await sites["a"].Notice().PostAsync(text, (int)Ack.Local);
+
+        await Until.AnswerAsync("site c to get it", async () => (await sites["c"].Notice().ReadAsync()).Length, got => got == text.Length);
+    }
+
+    private static async Task<RemoteAcknowledgementException> GivenUpAsync(TestSites sites, Task write)
+    {
+        await Until.TrueAsync("the write to give up", () =>
+        {
+            sites.Advance(TimeSpan.FromSeconds(1));
+            return write.IsCompleted;
+        });
+        return await Assert.ThrowsAsync<RemoteAcknowledgementException>(() => write);
+    }
+
+    private static async Task<IHost> ConnectAsync(TestSites sites)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        builder.Services.AddMultiClusterClient(client =>
+        {
+            client.HomeSite = sites["a"].Id;
+            client.AttemptTimeout = client.CallTimeout = client.Health.ProbeTimeout = TimeSpan.FromMinutes(1);
+            client.BusyLimit = 1;
+            foreach (var site in sites.All)
+            {
+                var silo = site.Services.GetRequiredService<SiloSettings>().Silo;
+                client.AddCluster(site.Id, to => to.UseLocalhostClustering(silo.GatewayPort!.Value, silo.ServiceId, silo.ClusterId));
+            }
+        });
+        var host = builder.Build();
+        await host.StartAsync(Stop);
+        var traffic = host.Services.GetRequiredService<IMultiClusterClient>();
+        await Until.TrueAsync("all sites to be up", () => traffic.Traffic.Sites.All(site => site.Health == SiteHealth.Up));
+        return host;
+    }
+}

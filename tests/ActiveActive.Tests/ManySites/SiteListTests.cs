@@ -1,0 +1,165 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Replication;
+using ActiveActive.Silo.InMemory;
+using ActiveActive.Simulation.Sites;
+using ActiveActive.Testing;
+using static ActiveActive.Tests.ManySites.SiteFixture;
+
+namespace ActiveActive.Tests.ManySites;
+
+/// <summary>O5: sites are added and removed while callers work, and a change that cannot work is refused.</summary>
+public sealed class SiteListTests
+{
+    private long _writes;
+
+    [Fact]
+    public async Task Site_AddedFilledAndRemovedUnderWrites_FailsNoCallAndHasEverything()
+    {
+        await using var sites = await TestSites.StartAsync(["a", "b"], later: ["c"], configure: null, Options(), Stop);
+        var (a, b, c) = (sites["a"], sites["b"], sites["c"]);
+        await a.InSyncAsync("ab");
+
+        await WritingAsync(b, Ack.Local, () => RestartAsync(a, b, c));
+        await a.InSyncAsync("ab");
+        await WritingAsync(a, Ack.Local, () => RestartAsync(b, a, c));
+        await b.InSyncAsync("ab");
+        await WritingAsync(a, Ack.Remote, async () =>
+        {
+            await c.StartAsync(Stop);
+            foreach (var site in sites.All) await site.InSyncAsync("abc");
+            await c.WhenCompleteAsync(a.Id, Stop);
+            await sites.OwnAllAsync("c");
+        });
+        await sites.SettledAsync(Stop);
+        Assert.Equal((_writes, _writes), await ReadAsync(c));
+
+        await WritingAsync(b, Ack.Remote, async () =>
+        {
+            await sites.OwnAllAsync("a");
+            foreach (var site in new[] { a, b }) await site.Operator().RemoveSiteAsync(c.Id, "kim", "closed");
+            await a.InSyncAsync("ab");
+            await c.KillAsync();
+        });
+        await WritingAsync(b, Ack.Local, () => RestartAsync(a, b));
+        await sites.SettledAsync(Stop);
+        Assert.Equal((_writes, _writes), await ReadAsync(a));
+    }
+
+    [Fact]
+    public async Task NewSite_ASiloDoesNotKnowIt_IsRefusedAndTheOthersGoOn()
+    {
+        await using var sites = await TestSites.StartAsync(["a", "b"], later: ["c"], configure: null, Options(), Stop);
+        await RestartAsync(sites["a"], sites["b"], sites["c"]);
+
+        var refusal = await RefusedAsync(sites["c"]);
+        var registering = await Assert.ThrowsAsync<ConflictException>(
+            () => sites["b"].Operator().RegisterSiteAsync(sites["c"].Id, "kim", "new"));
+
+        Assert.Contains("do not know it: b-1. Restart them", refusal, StringComparison.Ordinal);
+        Assert.Contains("SiteLink:Peers:c", registering.Message, StringComparison.Ordinal);
+        await sites["a"].InSyncAsync("ab");
+        Assert.Equal(1, await sites["a"].Grains.GetGrain<ITill>(1).AddAsync(OperationId.Parse("1")));
+    }
+
+    [Fact]
+    public async Task Silo_LacksASiteThatHasStrongState_IsRefused()
+    {
+        await using var sites = await StartAsync();
+        await sites["a"].InSyncAsync("abc");
+        await sites["b"].StopAsync(Stop);
+        sites["b"].Memory.Others = [sites["a"].Id];
+
+        Assert.Contains("this silo does not know it: set SiteLink:Peers:c", await RefusedAsync(sites["b"]), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task SecondSite_UnderTheNameOfARunningOne_IsRefusedAndEndsNoIncarnation()
+    {
+        await using var sites = await TestSites.StartAsync(["a", "b"], options: Options(), cancellationToken: Stop);
+        await sites["a"].InSyncAsync("ab");
+        var world = sites["b"].Memory.World;
+        var before = await RecordedStoreAsync();
+        var twin = new TestSite(new InMemorySite(world, sites["b"].Id, ReplicationOptions.DefaultHubPartitions), Options(), null);
+
+        var refusal = await RefusedAsync(twin);
+
+        Assert.Contains("site b is already running on another store, with the silos b-1", refusal, StringComparison.Ordinal);
+        Assert.Equal(before, await RecordedStoreAsync());
+
+        async Task<string> RecordedStoreAsync() => OwnershipRecords.DecodeStore(
+            (await world.Arbiter.ReadAsync([OwnershipKeys.Store(sites["b"].Id)], Stop)).Entries[0].Value.Span).Incarnation;
+    }
+
+    [Fact]
+    public async Task Remove_SiteOwnsGroups_IsRefusedUntilTheyHaveMoved()
+    {
+        await using var sites = await StartAsync();
+        var (a, b) = (sites["a"], sites["b"]);
+        await a.InSyncAsync("abc");
+
+        var owning = await Assert.ThrowsAsync<ConflictException>(() => b.Operator().RemoveSiteAsync(a.Id, "kim", "closed"));
+        await sites.OwnAllAsync("b");
+        await b.Operator().RemoveSiteAsync(a.Id, "kim", "closed");
+        await b.InSyncAsync("bc");
+        await b.Operator().RegisterSiteAsync(a.Id, "kim", "open again");
+        await b.InSyncAsync("abc");
+
+        Assert.Contains("'client ownership move'", owning.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Remove_SiteHasTheOnlyCopyOfAGroup_IsRefused()
+    {
+        var options = Options();
+        options.Settings["Strong:PeerSilence"] = "00:00:01";
+        await using var sites = await StartAsync(options);
+        sites.Cut("a", "b");
+        sites.Cut("a", "c");
+        await sites["a"].Grains.GetGrain<ITill>(1).AddAsync(OperationId.Parse("1"));
+
+        var refusal = await Assert.ThrowsAsync<ConflictException>(
+            () => sites["b"].Operator().RemoveSiteAsync(sites["a"].Id, "kim", "gone"));
+
+        Assert.Contains("only the store of site a has every write", refusal.Message, StringComparison.Ordinal);
+        Assert.All(await sites["b"].Operator().ListSitesAsync(), site => Assert.True(site.IsRegistered));
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("a", "b", "a")]
+    [InlineData("a", "B!")]
+    public async Task TestSites_IdsThatCannotBeUsed_AreRefused(params string[] ids) =>
+        Assert.Equal("sites", (await Assert.ThrowsAsync<ArgumentException>(() => TestSites.StartAsync(ids, null, null, Stop))).ParamName);
+
+    private static async Task RestartAsync(TestSite site, params TestSite[] knows)
+    {
+        site.Memory.Others = [.. knows.Select(other => other.Id)];
+        await site.ReplaceSiloAsync(0, $"{site.Id}-1", Stop);
+    }
+
+    private static async Task<string> RefusedAsync(TestSite site) =>
+        Assert.IsType<StrongStateSetupException>((await Assert.ThrowsAnyAsync<Exception>(() => site.StartAsync(Stop))).GetBaseException())
+            .Message;
+
+    private static async Task<(long Strong, long Replicated)> ReadAsync(TestSite site) =>
+        (await site.Grains.GetGrain<ITill>(1).ReadAsync(), await site.Grains.GetGrain<ITally>(1).ReadAsync());
+
+    /// <summary>Sends each call once, before, during and after a change.</summary>
+    private async Task WritingAsync(TestSite site, Ack ack, Func<Task> change)
+    {
+        await WriteAsync();
+        var changing = change();
+        while (!changing.IsCompleted) await WriteAsync();
+        await changing;
+        await WriteAsync();
+
+        async Task WriteAsync()
+        {
+            var id = OperationId.Parse($"{++_writes}");
+            Assert.Equal(_writes, await site.Grains.GetGrain<ITill>(1).AddAsync(id));
+            await site.Grains.GetGrain<ITally>(1).AddAsync(id);
+            await site.Notice($"{_writes % 100}").PostAsync($"{_writes}", (int)ack);
+        }
+    }
+}
