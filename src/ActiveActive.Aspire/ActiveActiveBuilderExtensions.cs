@@ -30,16 +30,28 @@ public static class ActiveActiveBuilderExtensions
     /// builder.Build().Run();
     /// </code></example>
     public static IResourceBuilder<ActiveActiveResource> AddActiveActive(
-        this IDistributedApplicationBuilder builder, [ResourceName] string name)
+        this IDistributedApplicationBuilder builder, [ResourceName] string name) => builder.AddActiveActive(name, LocalSites.Usual);
+
+    /// <summary>The same with sites of your naming. From three on, the arbiter needs no witness.</summary>
+    /// <param name="builder">The app host.</param>
+    /// <param name="name">Name of the resource, e.g. <c>shop</c>.</param>
+    /// <param name="sites">Two to eight ids, e.g. <c>["a", "b", "c"]</c>. Keep them the same for the same data.</param>
+    /// <returns>The sites.</returns>
+    /// <exception cref="ArgumentException">The ids cannot be used.</exception>
+    public static IResourceBuilder<ActiveActiveResource> AddActiveActive(
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, IEnumerable<string> sites)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var sites = builder.AddResource(new ActiveActiveResource(name)).ExcludeFromManifest();
+        ArgumentNullException.ThrowIfNull(sites);
+        string[] ids = [.. sites];
+        if (LocalSites.FindProblem(ids) is { } problem) throw new ArgumentException(problem, nameof(sites));
+        var world = builder.AddResource(new ActiveActiveResource(name, ids)).ExcludeFromManifest();
         builder.Services.TryAddSingleton<ILauncher>(_ => new Launcher(builder.AppHostAssembly));
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, WorldStop>());
-        WorldStart.AddTo(sites);
-        WorldParts.AddBackingTo(sites);
-        return sites;
+        WorldStart.AddTo(world);
+        WorldParts.AddBackingTo(world);
+        return world;
     }
 
     /// <summary>
@@ -65,7 +77,7 @@ public static class ActiveActiveBuilderExtensions
             throw new InvalidOperationException($"'{sites.Name}' already has silos: call WithSilo once, with the number of silos.");
         sites.SilosPerSite = silosPerSite;
         // A silo may be given another's address.
-        var silos = (from site in ActiveActiveResource.Sites
+        var silos = (from site in sites.Sites
                      from number in Enumerable.Range(1, silosPerSite)
                      select WorldParts.AddSilo<TProject>(builder, site, number)).ToArray();
         foreach (var silo in silos) configure?.Invoke(silo);
@@ -88,23 +100,23 @@ public static class ActiveActiveBuilderExtensions
         var sites = builder.Resource;
         if (sites.HasGateways) throw new InvalidOperationException($"'{sites.Name}' already has gateways: call WithGateway once.");
         sites.HasGateways = true;
-        var gateways = ActiveActiveResource.Sites.Select(site => WorldParts.AddGateway<TProject>(builder, site)).ToArray();
+        var gateways = sites.Sites.Select(site => WorldParts.AddGateway<TProject>(builder, site)).ToArray();
         foreach (var gateway in gateways) configure?.Invoke(gateway);
         return builder;
     }
 
     /// <summary>Keeps grain state in PostgreSQL, which has to be installed. Each site gets a server of its own.</summary>
     /// <param name="builder">The two sites.</param>
-    /// <param name="site"><c>a</c> or <c>b</c>; null for both.</param>
+    /// <param name="site">A site's id; null for all.</param>
     /// <returns>The two sites.</returns>
     public static IResourceBuilder<ActiveActiveResource> WithPostgresStore(
         this IResourceBuilder<ActiveActiveResource> builder, string? site = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (site is not null && !ActiveActiveResource.Sites.Contains(site))
-            throw new ArgumentException($"there is no site '{site}': name a or b, or none for both.", nameof(site));
-        var one = $"{site}=postgres";
-        builder.Resource.Store = site is not null && (builder.Resource.Store ?? one) == one ? one : "postgres";
+        if (site is not null && !builder.Resource.Sites.Contains(site))
+            throw new ArgumentException(
+                $"there is no site '{site}': name {string.Join(" or ", builder.Resource.Sites)}, or none for all.", nameof(site));
+        builder.Resource.OnPostgres.UnionWith(site is null ? builder.Resource.Sites : [site]);
         return builder;
     }
 
@@ -137,15 +149,16 @@ public static class ActiveActiveBuilderExtensions
 
     /// <summary>Where callers reach the application in a site: its gateway, or its first silo where there are no gateways.</summary>
     /// <param name="builder">The two sites.</param>
-    /// <param name="site"><c>a</c> or <c>b</c>.</param>
+    /// <param name="site">A site's id, such as <c>a</c>.</param>
     /// <returns>The address, for <c>WithEnvironment</c> and <c>WithReference</c> of another resource.</returns>
     /// <exception cref="ArgumentException">There is no such site.</exception>
     /// <exception cref="InvalidOperationException">The application has not been added yet.</exception>
     public static EndpointReference GetSiteEndpoint(this IResourceBuilder<ActiveActiveResource> builder, string site)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (!ActiveActiveResource.Sites.Contains(site))
-            throw new ArgumentException($"There is no site '{site}': the sites are a and b.", nameof(site));
+        if (!builder.Resource.Sites.Contains(site))
+            throw new ArgumentException(
+                $"There is no site '{site}': the sites are {string.Join(" and ", builder.Resource.Sites)}.", nameof(site));
         return builder.Resource.Doors(site).FirstOrDefault()?.GetEndpoint("http")
             ?? throw new InvalidOperationException($"'{builder.Resource.Name}' has no silos yet: call WithSilo first.");
     }
@@ -153,7 +166,7 @@ public static class ActiveActiveBuilderExtensions
     /// <summary>
     /// Adds the application to another resource's service discovery: <c>http://NAME</c> reaches either site, <c>http://NAME-a</c> and
     /// <c>http://NAME-b</c> a specific one. They resolve to the gateways, or to the silos if there are none. The resource also gets the
-    /// settings that <c>AddActiveActiveClient</c> needs, as a caller in site <c>a</c>.
+    /// settings that <c>AddActiveActiveClient</c> needs, as a caller in the first site.
     /// </summary>
     /// <param name="builder">The other resource.</param>
     /// <param name="source">The two sites.</param>
@@ -170,10 +183,10 @@ public static class ActiveActiveBuilderExtensions
             // Nothing published may refer to unpublished resources.
             if (context.ExecutionContext.IsPublishMode) return;
             if (sites.Plan is not null)
-                foreach (var (key, value) in PlannedWorld.ClientSettings(sites.Planned("gateway-a").Environment))
+                foreach (var (key, value) in PlannedWorld.ClientSettings(sites.Planned($"gateway-{sites.Sites[0]}").Environment))
                     context.EnvironmentVariables.TryAdd(key, value);
             var number = 0;
-            foreach (var site in ActiveActiveResource.Sites)
+            foreach (var site in sites.Sites)
                 foreach (var (index, door) in sites.Doors(site).Index())
                 {
                     var address = door.GetEndpoint("http");

@@ -3,18 +3,15 @@ using ActiveActive.Planning;
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>
-/// One Orleans application in two sites, <c>a</c> and <c>b</c>: the parent of its silos and gateways, and of the stores, hubs and arbiter
-/// that they need.
+/// One Orleans application in two or more sites: the parent of its silos and gateways, and of the stores, hubs and arbiter that they need.
 /// </summary>
 public sealed class ActiveActiveResource : Resource
 {
     /// <summary>The name prefixes the names of all its parts.</summary>
-    internal ActiveActiveResource(string name) : base(name)
-    {
-    }
+    internal ActiveActiveResource(string name, IReadOnlyList<string> sites) : base(name) => Sites = sites;
 
     /// <summary>Its sites.</summary>
-    internal static IReadOnlyList<string> Sites { get; } = ["a", "b"];
+    internal IReadOnlyList<string> Sites { get; }
 
     /// <summary>Everything that runs, by its name in the launcher's plan.</summary>
     internal Dictionary<string, IResourceWithEnvironment> Parts { get; } = [];
@@ -28,8 +25,12 @@ public sealed class ActiveActiveResource : Resource
     /// <summary>Folder of the data; null for one in the app host's own store.</summary>
     internal string? DataFolder { get; set; }
 
+    /// <summary>The sites whose store is PostgreSQL.</summary>
+    internal SortedSet<string> OnPostgres { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The kinds of store, as the launcher takes them; null for its default.</summary>
-    internal string? Store { get; set; }
+    internal string? Store => OnPostgres.Count == 0 ? null
+        : OnPostgres.Count == Sites.Count ? "postgres" : string.Join(',', OnPostgres.Select(site => $"{site}=postgres"));
 
     /// <summary>Service id of the application; null for the default.</summary>
     internal string? ServiceId { get; set; }

@@ -17,8 +17,9 @@ internal static class WorldParts
     /// <summary>Adds what the silos need.</summary>
     public static void AddBackingTo(IResourceBuilder<ActiveActiveResource> sites)
     {
-        string[] asked = ["store-a", "store-b", "arbiter-a", "arbiter-b", "arbiter-w"];
-        string[] hubs = ["hub-a", "hub-b"];
+        var ids = sites.Resource.Sites;
+        string[] asked = [.. ids.Select(id => $"store-{id}"), .. LocalSites.Arbiters(ids).Select(member => $"arbiter-{member}")];
+        var hubs = ids.Select(id => $"hub-{id}");
         foreach (var part in asked.Concat(hubs)) AddExecutable(sites, part).WithHealthCheck(Check(sites, part, () => [part]));
         var groups = AddExecutable(sites, Groups);
         foreach (var part in asked) groups.WaitFor(Find(sites, part));

@@ -31,7 +31,7 @@ internal static class WorldStart
                 $"'{sites.Name}' has no application: call .WithSilo<Projects.YourApplication>() after AddActiveActive(\"{sites.Name}\").");
         var folder = sites.DataFolder ?? Path.Combine(services.GetRequiredService<IAspireStore>().BasePath, "activeactive", sites.Name);
         var plan = await services.GetRequiredService<ILauncher>()
-            .PlanAsync(folder, sites.SilosPerSite, sites.ServiceId, sites.Store, cancellationToken);
+            .PlanAsync(folder, sites.Sites, sites.SilosPerSite, sites.ServiceId, sites.Store, cancellationToken);
         sites.Plan = JsonSerializer.Deserialize(plan, PlannedWorldJson.Default.PlannedWorld);
         foreach (var (part, resource) in sites.Parts) Apply(sites.Planned(part), resource);
     }

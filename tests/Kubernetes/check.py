@@ -38,7 +38,7 @@ def main(folder: str) -> int:
     cluster.until("the API server knows the kinds of operators", lambda: "podmonitors" in run("kubectl", "api-resources"))
     problems = []
     for path in sorted(glob.glob(f"{HERE}/values/*.yaml")):
-        for site in ("a", "b"):
+        for site in ("a", "b", "c") if path.endswith("three-sites.yaml") else ("a", "b"):
             values, objects = [*PLAIN, "--values", path, "--set", f"site={site}"], f"{folder}/objects/{os.path.basename(path)}/{site}"
             try:
                 run("helm", "lint", "--strict", CHART, *values)

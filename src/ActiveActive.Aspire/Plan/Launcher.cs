@@ -11,13 +11,16 @@ internal interface ILauncher
 {
     /// <summary>Prepares the folder of two sites, and says what to run in them.</summary>
     /// <param name="folder">The folder.</param>
+    /// <param name="sites">Their ids.</param>
     /// <param name="silosPerSite">Silos of each site.</param>
     /// <param name="serviceId">Service id of the application; null for the default.</param>
     /// <param name="store">The launcher's <c>--store</c>; null for the default.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>A <see cref="PlannedWorld"/> as JSON.</returns>
     /// <exception cref="DistributedApplicationException">Planning failed; the message says why.</exception>
-    Task<string> PlanAsync(string folder, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken);
+    Task<string> PlanAsync(
+        string folder, IReadOnlyList<string> sites, int silosPerSite, string? serviceId, string? store,
+        CancellationToken cancellationToken);
 }
 
 /// <summary>
@@ -34,9 +37,9 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
 
     /// <inheritdoc/>
     public async Task<string> PlanAsync(
-        string folder, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken)
+        string folder, IReadOnlyList<string> sites, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken)
     {
-        var process = Start(folder, silosPerSite, serviceId, store);
+        var process = Start(folder, sites, silosPerSite, serviceId, store);
         lock (_running) _running.Add(process);
         var trouble = process.StandardError.ReadToEndAsync(cancellationToken);
         if (await process.StandardOutput.ReadLineAsync(cancellationToken) is { } plan) return plan;
@@ -57,13 +60,14 @@ internal sealed class Launcher(Assembly? appHost) : ILauncher, IDisposable
             }
     }
 
-    private Process Start(string folder, int silosPerSite, string? serviceId, string? store)
+    private Process Start(string folder, IReadOnlyList<string> sites, int silosPerSite, string? serviceId, string? store)
     {
         var silos = silosPerSite.ToString(CultureInfo.InvariantCulture);
         var start = new ProcessStartInfo(
             "dotnet",
             [
-                Find(), "plan", "--data", folder, "--silos", silos, .. serviceId is null ? (string[])[] : ["--service-id", serviceId],
+                Find(), "plan", "--data", folder, "--sites", string.Join(',', sites), "--silos", silos,
+                .. serviceId is null ? (string[])[] : ["--service-id", serviceId],
                 .. store is null ? (string[])[] : ["--store", store],
             ])
         {

@@ -1,7 +1,7 @@
 // Faults of a local world. What begins one stands behind a switch, which is off whenever the page is loaded.
 const areFaultsArmed = () => $('faults-switch').checked;
 const targetName = target => target.startsWith('site:') ? siteName(target.slice(5))
-  : target.startsWith('link:') ? 'the site link' : target;
+  : !target.startsWith('link:') ? target : siteIds().length > 2 ? `the link ${target.slice(5)}` : 'the site link';
 const FAULTS = {
   pause: { verb: 'Pause', does: 'The process is halted and answers nobody.' },
   stall: { verb: 'Stall', does: 'Its connections to the other silos stay open and carry nothing. Its cluster will declare it dead.' },
@@ -30,14 +30,14 @@ function faultButton(kind, target, { isShort, off } = {}) {
 }
 
 function faultButtons() {
-  const sites = siteIds(), link = `link:${sites.join('-')}`;
+  const sites = siteIds(), links = sites.flatMap((site, i) => sites.slice(i + 1).map(other => `link:${site}-${other}`));
   const ofProcess = p => {
     const off = p.name === state.traffic.gateway ? 'It serves this page' : (p.status === 'down' || isNothing(p.pid)) && 'It is down';
     const kinds = p.kind === 'silo' ? ['pause', 'stall', 'kill'] : ['pause', 'kill'];
     return h('li', null, p.name, spring(), kinds.map(kind => faultButton(kind, p.name, { isShort: true, off })));
   };
   return [
-    h('div', { class: 'row' }, sites.length === 2 && [faultButton('cut', link), faultButton('delay', link)],
+    h('div', { class: 'row' }, links.flatMap(link => [faultButton('cut', link), faultButton('delay', link)]),
       sites.map(site => faultButton('kill', `site:${site}`))),
     h('ul', { class: 'list columns' }, allProcesses().filter(p => !isNothing(p.pid) || p.status === 'down').map(ofProcess))];
 }
@@ -55,7 +55,8 @@ $('faults-switch').addEventListener('change', () => render());
 
 function faultReach(target) {
   if (target.startsWith('link:')) return {
-    callers: `Both sites go on, with ${callsInWords(allCalls())} now. Replicated writes still cross through the hubs.`,
+    callers: `${siteIds().length > 2 ? 'All' : 'Both'} sites go on, with ${callsInWords(allCalls())} now. `
+      + 'Replicated writes still cross through the hubs.',
     groups: `Writes to ${groupsInWords(allGroups())} may wait for the other site.`,
   };
   const process = allProcesses().find(p => p.name === target), site = process?.site ?? target.slice(5);

@@ -2,10 +2,11 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.Planning;
 
 namespace ActiveActive.LocalWorld.Arbiters;
 
-/// <summary>The three members of a world's arbiter (one per site, plus a witness outside both) and their peer addresses.</summary>
+/// <summary>The three members of a world's arbiter and their peer addresses.</summary>
 /// <remarks>
 /// <para>Consensus identifies members by these addresses, and its data outlives a run. If they were chosen at each start, a member could
 /// come back under an address that another had voted under. So they are chosen once and stored with the data: a port, and loopback
@@ -14,8 +15,6 @@ namespace ActiveActive.LocalWorld.Arbiters;
 /// </remarks>
 internal sealed class ArbiterMembers
 {
-    private const string Witness = "w";
-
     private ArbiterMembers(string folder, IReadOnlyList<Member> all)
     {
         Folder = folder;
@@ -25,7 +24,7 @@ internal sealed class ArbiterMembers
     /// <summary>Folder of the arbiter's data.</summary>
     public string Folder { get; }
 
-    /// <summary>A, B, W.</summary>
+    /// <summary>In three sites, or in two and a witness. A site that is added later gets none.</summary>
     public IReadOnlyList<Member> All { get; }
 
     /// <summary>Reads the members from a world's data, or chooses them if there are none yet.</summary>
@@ -36,13 +35,16 @@ internal sealed class ArbiterMembers
     {
         var folder = Directory.CreateDirectory(Path.Combine(plan.Folder.Path, "arbiter", kind)).FullName;
         var file = Path.Combine(folder, "members.json");
-        var names = plan.Sites.Select(s => s.Site).Append(Witness).ToArray();
+        string[] sites = [.. plan.Sites.Select(s => s.Site)];
         // Taken even if not needed, so all other addresses stay the same at each start.
         var port = plan.Ports.Take();
-        var endpoints = File.Exists(file) ? Read(file) : Draw(file, names, port);
-        if (!names.All(endpoints.ContainsKey)) throw Unusable(file, $"it does not name the members {string.Join(", ", names)}.");
+        var endpoints = File.Exists(file) ? Read(file) : Draw(file, [.. LocalSites.Arbiters(sites)], port);
+        string[] names = [.. sites.Append(LocalSites.Witness).Where(endpoints.ContainsKey)];
+        if (names.Length != LocalSites.Arbiters(sites).Count())
+            throw Unusable(file, $"it does not name the members {string.Join(", ", LocalSites.Arbiters(sites))}.");
         return new ArbiterMembers(
-            folder, [.. names.Select(n => new Member(n, n == Witness ? "" : n, endpoints[n], plan.TakeUrl(), Path.Combine(folder, n)))]);
+            folder,
+            [.. names.Select(n => new Member(n, sites.Contains(n) ? n : "", endpoints[n], plan.TakeUrl(), Path.Combine(folder, n)))]);
     }
 
     private static Dictionary<string, IPEndPoint> Draw(string file, string[] names, int port)

@@ -5,6 +5,7 @@ using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.Planning;
 
 namespace ActiveActive.LocalWorld.Backup;
 
@@ -46,7 +47,7 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
             var ended = time.GetTimestamp();
             voice.Say($"backed up within {time.GetElapsedTime(began, ended).TotalSeconds:0.0} s, while {callers} callers worked");
             await Task.Delay(length / 4, time, cancellationToken);
-            return new BackedUpHistory(WorldOptions.Sites[0], began, ended);
+            return new BackedUpHistory(LocalSites.Usual[0], began, ended);
         }, cancellationToken);
     }
 
@@ -112,7 +113,7 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
     private async Task<long?> AskAsync(
         HttpMethod method, int register, JsonObject? body, WorldClients clients, CancellationToken cancellationToken)
     {
-        var site = WorldOptions.Sites[0];
+        var site = LocalSites.Usual[0];
         var caller = new TestCaller(clients.Http, [clients.Addresses.Gateways[site]], site, time);
         var call = new GatewayCall { Method = method, Path = $"/test/plain/backup-{register}", Body = body };
         var answer = await new Polling(time, SettleWithin, Pause).UntilAsync(

@@ -51,6 +51,7 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
             CultureInfo.InvariantCulture,
             $"chaos --seed {own.Seed} --seconds {own.Length.TotalSeconds:0.###} --profile {world.Plan.Options.Profile} --silos "
             + $"{world.Plan.Options.Silos}")
+            + (world.Plan.Options.Sites is { } sites ? $" --sites {string.Join(',', sites)}" : "")
             + (world.Plan.Options.Store is "" ? "" : $" --store {world.Plan.Options.Store}")
             + (world.Plan.Options.Stores == 1 ? "" : $" --stores {world.Plan.Options.Stores}")
             + (own.Areas is null ? "" : $" --faults {string.Join(',', own.Areas.Select(a => a.ToString().ToLowerInvariant()))}")
@@ -88,7 +89,7 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
     private async Task UntilNothingMissingAsync(ChaosOptions own, ChaosVoice told, CancellationToken cancellationToken)
     {
         var polling = new Polling(time, own.SettleWithin, Pause);
-        var losses = new StoreLoss(world.Clients.Admin, WorldOptions.Sites.ToDictionary(site => site, _ => new SemaphoreSlim(0)), 0, time);
+        var losses = new StoreLoss(world.Clients.Admin, world.Plan.Sites.ToDictionary(s => s.Site, _ => new SemaphoreSlim(0)), 0, time);
         if (await polling.WhileAsync(() => losses.MissingAsync(cancellationToken), cancellationToken) is { } missing)
             throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the previous seed, {missing}.");
         told.Say($"nothing is missing {polling.Elapsed.TotalSeconds:0.0} s after the previous seed");

@@ -25,8 +25,8 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         ClearsRegisters = RunsOwnPrograms(world),
     };
 
-    private readonly Dictionary<string, SemaphoreSlim> _turns = WorldOptions.Sites.ToDictionary(
-        site => site, _ => new SemaphoreSlim(options.Clients));
+    private readonly Dictionary<string, SemaphoreSlim> _turns = world.Plan.Sites.ToDictionary(
+        site => site.Site, _ => new SemaphoreSlim(options.Clients));
     private readonly EventPublishers _events = new($"{options.KeyPrefix}e", time);
     private readonly long _repeatedBefore = world.EventsRepeated;
     private readonly TimeSpan _memoryAge = world.Plan.Options.SiloSettings.TryGetValue(MaxMemoryAge, out var age)
@@ -50,7 +50,7 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
             stop => [.. StartClients(stop, cancellationToken), transactions.RunAsync(stop, cancellationToken)],
             _ => BreakAndHealAsync(schedule, cancellationToken), cancellationToken);
         var stopped = time.GetTimestamp();
-        voice.Say("clients have ended; every process is back. Waiting for both sites to agree");
+        voice.Say("clients have ended; every process is back. Waiting for the sites to agree");
         return await transactions.SettleAsync(await SettleAsync(began, stopped, whole, faults, cancellationToken), cancellationToken);
     }
 

@@ -32,6 +32,12 @@ internal static class DemoCommand
             return 1;
         }
 
+        if (optionsFor("").Sites is { } sites && !(sites.Contains("a") && sites.Contains("b")))
+        {
+            exercise.Reporter.Failed("the tour visits the sites a and b: name them in --sites.");
+            return 1;
+        }
+
         var folder = data ?? Exercise.TemporaryFolder("demo");
         // Why the tour failed; null if it passed. Repeated at the very end, after the shutdown output.
         string? failure = "the tour did not finish";

@@ -31,9 +31,9 @@ internal static class PlanCommand
         var silos = new Option<int>("--silos") { Description = "Silos of each site.", Required = true };
         var service = new Option<string>("--service-id")
         { Description = "Service id of the application.", DefaultValueFactory = _ => new WorldOptions().ServiceId };
-        var store = StoreKinds.Option();
+        var (store, sites) = (StoreKinds.Option(), SitesOption.Create());
         var command = new Command("plan", "Print what runs in a world, and hold its folder until the input ends.")
-        { data, silos, service, store };
+        { data, silos, service, store, sites };
         command.Hidden = true;
         command.SetAction((parsed, _) =>
         {
@@ -41,7 +41,8 @@ internal static class PlanCommand
             var options = new WorldOptions
             { Data = folder, Silos = number, ServiceId = parsed.GetRequiredValue(service), FolderPatience = Patience };
             return RunAsync(
-                options with { Store = parsed.GetValue(store) ?? "" }, Console.In, Console.Out, Console.Error, TimeProvider.System);
+                options with { Store = parsed.GetValue(store) ?? "", Sites = SitesOption.Split(parsed.GetValue(sites)) },
+                Console.In, Console.Out, Console.Error, TimeProvider.System);
         });
         return command;
     }

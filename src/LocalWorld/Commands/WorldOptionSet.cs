@@ -21,6 +21,7 @@ internal sealed class WorldOptionSet
         DefaultValueFactory = _ => WorldOptions.Embedded,
     };
 
+    private readonly Option<string> _sites = SitesOption.Create();
     private readonly Option<string> _store = StoreKinds.Option();
     private readonly Option<int> _stores = StoreKinds.CountOption();
     private readonly Option<int?> _port = new("--port")
@@ -114,9 +115,8 @@ internal sealed class WorldOptionSet
     {
         foreach (var option in new Option[]
         {
-            _silos, _profile, _store, _stores, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo, _serviceId,
-            _ownSilos,
-            _gateway, _hub, _hubUnits, _arbiter,
+            _sites, _silos, _profile, _store, _stores, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo,
+            _serviceId, _ownSilos, _gateway, _hub, _hubUnits, _arbiter,
         })
             command.Options.Add(option);
     }
@@ -124,6 +124,7 @@ internal sealed class WorldOptionSet
     /// <summary>The chosen options.</summary>
     public WorldOptions Read(ParseResult parsed, string data) => new()
     {
+        Sites = SitesOption.Split(parsed.GetValue(_sites)),
         Silos = parsed.GetValue(_silos),
         Data = data,
         Profile = parsed.GetValue(_profile)!,

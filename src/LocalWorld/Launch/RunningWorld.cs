@@ -201,7 +201,7 @@ internal sealed class RunningWorld
         [.. specs.Where(s => s.Role == ProcessRole.Hub).Select(s => s.Name)],
         [.. specs.Where(s => s.Role == ProcessRole.Store).Select(s => s.Name)],
         [.. specs.Where(s => s.Role is not (ProcessRole.Silo or ProcessRole.Hub or ProcessRole.Store)).Select(s => s.Name)],
-        WorldOptions.Sites,
+        [.. specs.Where(s => s.Role == ProcessRole.Gateway).Select(s => s.Site)],
         name => specs.First(s => s.Name == name).Site)
     {
         OnPostgres = [.. specs.Where(s => s.Kind == SiteStoreRole.Postgres).Select(s => s.Name)],

@@ -170,7 +170,7 @@ internal sealed class WorldPlan
         Folder = folder;
         Ports = ports;
         RunId = runId;
-        Sites = [.. WorldOptions.Sites.Select(s => new SitePlan(s, $"{s}-{runId}", folder.OfSite(s)))];
+        Sites = [.. SitesOption.Resolve(options, folder.Sites).Select(s => new SitePlan(s, $"{s}-{runId}", folder.OfSite(s)))];
     }
 
     /// <summary>What the user chose.</summary>

@@ -38,6 +38,10 @@ internal sealed class WorldFolder : IDisposable
     /// <summary>Processes of the current run.</summary>
     public string LedgerFile => System.IO.Path.Combine(Path, "processes.json");
 
+    /// <summary>The sites that have a folder.</summary>
+    public IReadOnlyList<string> Sites => new DirectoryInfo(System.IO.Path.Combine(Path, "sites")) is { Exists: true } sites
+        ? [.. sites.EnumerateDirectories().Select(site => site.Name)] : [];
+
     /// <summary>Log of a process.</summary>
     public string LogOf(string process) => System.IO.Path.Combine(Path, "logs", process + ".log");
 

@@ -15,8 +15,8 @@ internal sealed record WorldOptions
     /// <summary>Maximum stores per site.</summary>
     public const int MaxStores = 4;
 
-    /// <summary>Sites of a local world.</summary>
-    public static IReadOnlyList<string> Sites { get; } = ["a", "b"];
+    /// <summary>The sites; null for those of the folder, or the usual two.</summary>
+    public IReadOnlyList<string>? Sites { get; init; }
 
     /// <summary>
     /// Silos of each site, 1 to <see cref="MaxSilos"/>. Fewer than three cannot tell a cut-off silo from a lost majority.

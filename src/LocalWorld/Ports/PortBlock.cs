@@ -51,7 +51,8 @@ internal sealed class PortBlock : IDisposable
     /// <summary>Hands out the next port that nobody listens on.</summary>
     /// <exception cref="WorldException">The block is used up.</exception>
     public int Take() => TryTake()
-        ?? throw new WorldException($"too few of the ports {First} to {First + Size - 1} are free: choose another first port with --port.");
+        ?? throw new WorldException(
+            $"too few of the ports {First} to {First + Size - 1} are free: choose another first port with --port, or fewer --silos.");
 
     /// <summary>The same; null if the block is used up.</summary>
     public int? TryTake()

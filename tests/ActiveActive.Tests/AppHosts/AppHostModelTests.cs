@@ -29,6 +29,30 @@ public sealed class AppHostModelTests
     }
 
     [Fact]
+    public async Task Start_ThreeSites_KnowEachOtherAndNeedNoWitness()
+    {
+        _builder.AddActiveActive("shop", ["north", "east", "west"]).WithDataFolder(_folder).WithSilo<Shop>();
+
+        await StartAsync();
+
+        var (east, west) = (await EnvironmentAsync("shop-east-1"), await EnvironmentAsync("shop-west-1"));
+        Assert.Equal(west["SiteLink__ListenUrl"], east["SiteLink__Peers__west__0"]);
+        Assert.Contains("SiteLink__Peers__north__0", east.Keys);
+        Assert.Equal(
+            ["shop-arbiter-east", "shop-arbiter-north", "shop-arbiter-west"],
+            _builder.Resources.Select(resource => resource.Name).Where(name => name.Contains("arbiter", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("a,b,a", "two sites are called 'a'")]
+    [InlineData("a", "name 2 to 8 sites")]
+    [InlineData("a,w", "'w' cannot name a site")]
+    [InlineData("a,,b", "'' cannot name a site")]
+    [InlineData("a,b,c:far", "there are no far sites")]
+    public void Add_SitesThatCannotBeUsed_AreRefused(string sites, string why) => Assert.Contains(
+        why, Assert.Throws<ArgumentException>(() => _builder.AddActiveActive("shop", sites.Split(','))).Message, StringComparison.Ordinal);
+
+    [Fact]
     public async Task Start_OneSiloASite_GivesEachTheSettingsOfItsSite()
     {
         _builder.AddActiveActive("shop").WithDataFolder(_folder)
@@ -162,7 +186,7 @@ public sealed class AppHostModelTests
         Assert.Contains("orders", await ArgumentsAsync("shop-groups"));
 
         var refused = await Assert.ThrowsAsync<DistributedApplicationException>(
-            () => new LauncherInProcess().PlanAsync(_folder, 1, null, null, TestContext.Current.CancellationToken));
+            () => PlanAsync(store: null));
         Assert.Contains("belongs to the service 'orders', not 'shop'", refused.Message, StringComparison.Ordinal);
     }
 
@@ -177,9 +201,9 @@ public sealed class AppHostModelTests
         var (a, b) = (await EnvironmentAsync("shop-a-1"), await EnvironmentAsync("shop-b-1"));
         Assert.StartsWith("127.0.0.1:", (string)a["Store__ConnectionString"], StringComparison.Ordinal);
         Assert.Equal(Endpoint("shop-store-b", "tcp").Port, new Uri((string)b["Store__ConnectionString"]).Port);
-        Assert.Contains("postgres://", await new LauncherInProcess().PlanAsync(_folder, 1, null, null, default), StringComparison.Ordinal);
+        Assert.Contains("postgres://", await PlanAsync(store: null), StringComparison.Ordinal);
         var refused = await Assert.ThrowsAsync<DistributedApplicationException>(
-            () => new LauncherInProcess().PlanAsync(_folder, 1, null, "redis", default));
+            () => PlanAsync(store: "redis"));
         Assert.Contains("which is not redis", refused.Message, StringComparison.Ordinal);
     }
 
@@ -193,6 +217,9 @@ public sealed class AppHostModelTests
         var model = app.Services.GetRequiredService<DistributedApplicationModel>();
         await _builder.Eventing.PublishAsync(new BeforeStartEvent(app.Services, model), TestContext.Current.CancellationToken);
     }
+
+    private Task<string> PlanAsync(string? store) =>
+        new LauncherInProcess().PlanAsync(_folder, ["a", "b"], 1, null, store, TestContext.Current.CancellationToken);
 
     private IResource Find(string name) => _builder.Resources.Single(resource => resource.Name == name);
 
@@ -217,11 +244,12 @@ public sealed class AppHostModelTests
     private sealed class LauncherInProcess : ILauncher
     {
         public async Task<string> PlanAsync(
-            string folder, int silosPerSite, string? serviceId, string? store, CancellationToken cancellationToken)
+            string folder, IReadOnlyList<string> sites, int silosPerSite, string? serviceId, string? store,
+            CancellationToken cancellationToken)
         {
             using var output = new StringWriter();
             using var errors = new StringWriter();
-            var options = new WorldOptions { Data = folder, Silos = silosPerSite, Store = store ?? "" };
+            var options = new WorldOptions { Data = folder, Sites = sites, Silos = silosPerSite, Store = store ?? "" };
             if (serviceId is not null) options = options with { ServiceId = serviceId };
             return await PlanCommand.RunAsync(options, TextReader.Null, output, errors, TimeProvider.System) == 0
                 ? output.ToString() : throw new DistributedApplicationException(errors.ToString());

@@ -22,6 +22,25 @@ public sealed class ArbiterMembersTests
         Assert.All(first, m => Assert.True(IPAddress.IsLoopback(m.Peer.Address), $"{m.Peer}"));
     }
 
+    [Fact]
+    public async Task Members_ThreeSites_NeedNoWitnessAndAreRemembered()
+    {
+        var first = await PlanAsync(["c", "a", "b"]);
+        var refusal = await Assert.ThrowsAsync<WorldException>(() => PlanAsync(["a", "b"]));
+
+        Assert.Equal(["a", "b", "c"], first.Select(m => m.Site));
+        Assert.Equal(first.Select(m => m.Peer), (await PlanAsync()).Select(m => m.Peer));
+        Assert.Contains("belongs to the sites a, b, c", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Members_SiteIsAdded_StayAsTheyAre()
+    {
+        var before = await PlanAsync();
+
+        Assert.Equal(before.Select(m => (m.Name, m.Peer)), (await PlanAsync(["a", "b", "c"])).Select(m => (m.Name, m.Peer)));
+    }
+
     [Theory]
     [InlineData("{", "members.json")]
     [InlineData("{\"a\": \"127.64.0.1:1\"}", "does not name the members a, b, w")]
@@ -37,10 +56,12 @@ public sealed class ArbiterMembersTests
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
     }
 
-    private async Task<IReadOnlyList<ArbiterMembers.Member>> PlanAsync()
+    private Task<IReadOnlyList<ArbiterMembers.Member>> PlanAsync() => PlanAsync(sites: null);
+
+    private async Task<IReadOnlyList<ArbiterMembers.Member>> PlanAsync(string[]? sites)
     {
         using var folder = await WorldFolder.OpenAsync(_folder, TimeSpan.Zero, TimeProvider.System);
         using var ports = PortBlock.Reserve(null, Path.GetRandomFileName());
-        return ArbiterMembers.Of(new WorldPlan(new WorldOptions(), folder, ports, "run"), ArbiterPlan.Embedded).All;
+        return ArbiterMembers.Of(new WorldPlan(new WorldOptions { Sites = sites }, folder, ports, "run"), ArbiterPlan.Embedded).All;
     }
 }
