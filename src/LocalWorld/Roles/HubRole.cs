@@ -34,6 +34,9 @@ internal sealed class HubRole : IWorldRole
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([.. plan.Sites.Select(site => Plan(plan, site, program))]);
     }
 
+    /// <summary>Readers in one consumer group disconnect each other, so from three sites on each has its own; else null.</summary>
+    public static string? ConsumerGroupOf(WorldPlan plan, SitePlan reader) => plan.Sites.Count > 2 ? $"site-{reader.Site}" : null;
+
     private static ProcessSpec Plan(WorldPlan plan, SitePlan site, string program)
     {
         var (port, amqpPort) = (plan.Ports.Take(), plan.Ports.Take());
@@ -56,6 +59,8 @@ internal sealed class HubRole : IWorldRole
                 "--sasl", $"{SitePlan.HubUser}:{site.HubKeyFile}", "--retention-bytes", Text(RetentionBytes), "--segment-bytes",
                 Text(RetentionBytes / 4),
                 .. plan.Options.HubThroughputUnits is { } units ? ["--throughput-units", Text(units)] : Array.Empty<string>(),
+                .. plan.Sites.Select(reader => ConsumerGroupOf(plan, reader)).OfType<string>()
+                    .SelectMany(group => new[] { "--consumer-groups", group }),
             ],
             DataFolder = folder,
             Endpoint = site.HubServers,

@@ -65,6 +65,7 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
             settings[$"Replication__Hubs__{hub.Site}__UserName"] = SitePlan.HubUser;
             settings[$"Replication__Hubs__{hub.Site}__PasswordFile"] = hub.HubKeyFile;
             settings[$"Replication__Hubs__{hub.Site}__Partitions"] = HubRole.Partitions.ToString(CultureInfo.InvariantCulture);
+            if (HubRole.ConsumerGroupOf(plan, site) is { } group) settings[$"Replication__Hubs__{hub.Site}__ConsumerGroup"] = group;
         }
 
         foreach (var peer in plan.Sites.Where(s => s != site))

@@ -38,6 +38,9 @@ public sealed class AppHostModelTests
         var (east, west) = (await EnvironmentAsync("shop-east-1"), await EnvironmentAsync("shop-west-1"));
         Assert.Equal(west["SiteLink__ListenUrl"], east["SiteLink__Peers__west__0"]);
         Assert.Contains("SiteLink__Peers__north__0", east.Keys);
+        const string Group = "Replication__Hubs__north__ConsumerGroup";
+        Assert.NotEqual(east[Group], west[Group]);
+        Assert.Contains(east[Group], await ArgumentsAsync("shop-hub-north"));
         Assert.Equal(
             ["shop-arbiter-east", "shop-arbiter-north", "shop-arbiter-west"],
             _builder.Resources.Select(resource => resource.Name).Where(name => name.Contains("arbiter", StringComparison.Ordinal)));
