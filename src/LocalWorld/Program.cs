@@ -16,7 +16,7 @@ if (!OperatingSystem.IsLinux())
 var terminal = Console.Out;
 Console.SetOut(new VisibleWriter(terminal));
 Console.SetError(new VisibleWriter(Console.Error));
-var root = new RootCommand("Run both sites on this machine until Ctrl-C. Each store, silo and gateway is a separate process.");
+var root = new RootCommand("Run all sites on this machine until Ctrl-C. Each store, silo and gateway is a separate process.");
 UpCommand.Configure(root, terminal);
 root.Subcommands.Add(CheckCommand.Create());
 root.Subcommands.Add(new Command("client", "Inspect and operate a running world; 'client --help' lists how."));

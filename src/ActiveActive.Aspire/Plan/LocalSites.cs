@@ -25,7 +25,8 @@ internal static partial class LocalSites
             return $"'{far}': there are no far sites. Every site is in the in-sync set, so strong writes wait for the farthest.";
         // A hyphen would make link:a-b and the silo a-1 ambiguous.
         if (sites.FirstOrDefault(site => !Name().IsMatch(site) || site == Witness) is { } wrong)
-            return $"'{wrong}' cannot name a site here: use 1 to 12 of a-z and 0-9, beginning with a letter, and not '{Witness}'.";
+            return $"'{wrong}' cannot name a site here: use 1 to 12 of a-z and 0-9, beginning with a letter. "
+                + $"The name '{Witness}' is the witness's.";
         if (sites.GroupBy(site => site).FirstOrDefault(same => same.Count() > 1) is { } twice)
             return $"two sites are called '{twice.Key}': give each a name of its own.";
         return sites.Count is < 2 or > Most ? $"name 2 to {Most} sites, such as a, b and c." : null;

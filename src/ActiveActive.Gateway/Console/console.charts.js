@@ -36,7 +36,7 @@
     const value = site => site[chart.column][index] === null ? '—' : chart.words(site[chart.column][index]);
     chart.values.replaceChildren(
       ...history.sites.map((site, i) =>
-        h('span', { class: `series-${i % 2}` }, `${siteTitle(site.site)} `, h('strong', null, value(site)), ' ')),
+        h('span', { class: `series-${i % 3}` }, `${siteTitle(site.site)} `, h('strong', null, value(site)), ' ')),
       h('span', { class: 'muted' }, [time(history.at[index]), ...marksAt(index).map(mark => `${mark.kind}: ${mark.text}`)].join(' · ')));
     chart.area.setAttribute('aria-valuemax', history.at.length - 1);
     chart.area.setAttribute('aria-valuenow', index);
@@ -71,10 +71,10 @@
   function options(chart) {
     const axis = { stroke: () => colour('--muted'), grid: { stroke: () => colour('--line'), width: 1 }, ticks: { show: false } };
     const minutes = { hour: '2-digit', minute: '2-digit' };
-    // The second site is dashed: colour alone tells neither everybody, nor two lines that are the same.
+    // The second site is dashed, the third dotted: colour alone tells neither everybody, nor two lines that are the same.
     const series = (site, i) => ({
-      label: siteTitle(site.site), stroke: () => colour(i % 2 ? '--b' : '--a'), width: 1.75, dash: i % 2 ? [6, 4] : undefined,
-      points: { show: false, size: 4, fill: () => colour(i % 2 ? '--b' : '--a'), filter: alone } });
+      label: siteTitle(site.site), stroke: () => colour(`--${'abc'[i % 3]}`), width: 1.75, dash: [undefined, [6, 4], [2, 3]][i % 3],
+      points: { show: false, size: 4, fill: () => colour(`--${'abc'[i % 3]}`), filter: alone } });
     return {
       ...sizeOf(chart), padding: [10, 16, 0, 0], legend: { show: false },
       cursor: { y: false, drag: { x: false }, sync: { key: 'history' } },

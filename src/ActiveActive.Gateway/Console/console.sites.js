@@ -44,7 +44,7 @@ function drainButton(site) {
 function siteCard(site, index) {
   const dashboard = reachable(state.world.sites.find(s => s.site === site)?.dashboard);
   const linked = { href: dashboard, target: '_blank', rel: 'noopener noreferrer', 'aria-label': `Orleans dashboard of ${siteName(site)}` };
-  return h('article', { class: 'card site', id: `site-${site}`, 'data-index': index % 2, 'aria-labelledby': `site-${site}-title` },
+  return h('article', { class: 'card site', id: `site-${site}`, 'data-index': index % 3, 'aria-labelledby': `site-${site}-title` },
     heading(`site-${site}`, siteTitle(site), pill(...standing(site)), spring(),
       dashboard && h('a', linked, 'Orleans dashboard'), drainButton(site)),
     siteFigures(flow(site)), healthAsSeen(site), processTable(site),

@@ -24,8 +24,7 @@ internal sealed class LiveReporter(IAnsiConsole console, TextWriter errors, Time
     /// <inheritdoc/>
     public void Starting(WorldPlan plan, int? warden)
     {
-        lock (_gate) _headline =
-            $"starting two sites of {plan.Options.Silos} silos, profile {plan.Options.Profile}, data in {plan.Folder.Path}";
+        lock (_gate) _headline = PlainReporter.Starting(plan);
         _showing = console.Live(Render()).AutoClear(false).StartAsync(ShowAsync);
     }
 

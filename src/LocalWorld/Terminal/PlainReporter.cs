@@ -14,7 +14,7 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
 
     /// <inheritdoc/>
     public void Starting(WorldPlan plan, int? warden) =>
-        Write($"starting two sites of {plan.Options.Silos} silos, profile {plan.Options.Profile}, data in {plan.Folder.Path}");
+        Write(Starting(plan));
 
     /// <inheritdoc/>
     public void Process(WorldProcess process, string? detail)
@@ -62,7 +62,13 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
 
     /// <summary>What is there now.</summary>
     internal static string Headline(WorldPlan plan) =>
-        plan.Options.OwnSilos ? "everything but the silos runs" : "both sites answer through both gateways";
+        plan.Options.OwnSilos ? "everything but the silos runs"
+        : plan.Sites.Count == 2 ? "both sites answer through both gateways" : "all sites answer through all gateways";
+
+    /// <summary>The first line.</summary>
+    internal static string Starting(WorldPlan plan) =>
+        $"starting {(plan.Sites.Count == 2 ? "two" : $"{plan.Sites.Count}")} sites of {plan.Options.Silos} silos, "
+        + $"profile {plan.Options.Profile}, data in {plan.Folder.Path}";
 
     /// <summary>Where to look: one line per address.</summary>
     internal static IEnumerable<string> Addresses(WorldPlan plan, string key)

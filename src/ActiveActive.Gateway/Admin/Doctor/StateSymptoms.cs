@@ -34,7 +34,8 @@ internal static class StateSymptoms
                 yield return new(
                     Sign.GroupsAlone, site,
                     $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
-                    "bring back that store, or the site link; it is refilled automatically");
+                    "bring back that store, or the site link; it is refilled automatically. "
+                    + "If you have removed the site, take it out of the settings");
     }
 
     private static IEnumerable<Symptom> Replicated(Examination found)
