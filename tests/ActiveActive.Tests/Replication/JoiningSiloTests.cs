@@ -44,8 +44,12 @@ public sealed class JoiningSiloTests
         await WriteAsync(sites.A, "later");
         await sites.UntilIdenticalAsync();
 
-        var arrived = Assert.Single(Assert.Single((await sites.B.Operations.GetReportAsync()).Received).Types);
-        Assert.True(arrived.Applied >= 3 * Grains, $"{arrived}");
+        // A report leaves out a silo that takes a second to answer, and an event is counted only after it is stored.
+        var arrived = await Until.AnswerAsync(
+            "both silos to report all their events",
+            async () => Assert.Single((await sites.B.Operations.GetReportAsync()).Received).Types.SingleOrDefault(),
+            events => events?.Applied >= 3 * Grains);
+        Assert.NotNull(arrived);
         Assert.InRange(arrived.LagP99, 0, pause.TotalMilliseconds - 1);
     }
 
