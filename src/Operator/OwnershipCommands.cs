@@ -204,24 +204,26 @@ internal sealed class OwnershipCommands
     {
         var reason = new Option<string>("--reason")
         { Description = "what happened; recorded at the arbiter", HelpName = "TEXT", Required = true };
-        var by = By();
+        var (by, without) = (By(), Without("a site whose store is gone for good, or a far site; writes that only it has are lost"));
         var command = new Command(
             "repair",
             "Make ownership safe after the embedded arbiter's members lost power, or the arbiter was restored from a backup. Closes every "
             + "group, fences all stores, compares their logs, and reopens each group on the store that has every write. Strong state is "
             + "unavailable meanwhile. All stores must be up. Exits 1 if a group stays closed because no store has every write; "
-            + "use 'take-over' for those.") { reason, by };
+            + "use 'take-over' for those.") { reason, by, without };
         command.SetAction(async (parsed, stop) =>
         {
             using var arbiter = Arbiter(parsed);
-            var sites = Access(parsed).AllStores();
-            if (sites.Count < 2) throw new UsageException($"{sites.Count} stores were given; repair compares the stores of all sites.");
+            var skipped = SitesIn(parsed, without);
+            StoreSet[] sites = [.. Access(parsed).AllStores().Where(site => !skipped.Contains(site.Site))];
+            if (sites.Length < (skipped.Length == 0 ? 2 : 1))
+                throw new UsageException($"{sites.Length} stores were given; repair compares the stores of all sites.");
             var stores = new List<StoredGroupLogs>();
             try
             {
                 foreach (var site in sites) stores.Add(await ConnectAsync(parsed, site.Site, arbiter, stop).ConfigureAwait(false));
                 var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
-                var repair = new PowerLossRepair(arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System);
+                var repair = new PowerLossRepair(arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System) { Without = skipped };
                 var groups = await repair.RunAsync(parsed.GetValue(by)!, parsed.GetValue(reason)!, _common.Screen(parsed).Line, stop)
                     .ConfigureAwait(false);
                 Report(_common.Screen(parsed), groups);
@@ -255,7 +257,16 @@ internal sealed class OwnershipCommands
                     $"{closed.Group} stays closed at {closed.Epoch} ({closed.Difference}); was {closed.Before}; {closed.Detail}\n");
         });
 
-    private static Option<string> By() =>
+    internal static Option<string[]> Without(string description) =>
+        new("--without") { Description = description, HelpName = "SITE", DefaultValueFactory = _ => [] };
+
+    internal static SiteId[] SitesIn(ParseResult parsed, Option<string[]> option) =>
+    [
+        .. parsed.GetValue(option)!.Select(
+            text => SiteId.TryParse(text, out var site) ? site : throw new UsageException($"'{text}' ({option.Name}) is not a site id.")),
+    ];
+
+    internal static Option<string> By() =>
         new("--by")
         {
             Description = "who is doing this; recorded at the arbiter", HelpName = "NAME",

@@ -61,14 +61,14 @@ internal interface IImportedState
 /// <summary>Reads grains' previous state from Orleans' own storage.</summary>
 internal interface IFormerStates
 {
-    /// <summary>The sites that may have data, in the same order everywhere.</summary>
+    /// <summary>The sites that may have data, by id. It changes when a site is added: read it once for an import.</summary>
     IReadOnlyList<SiteId> Sites { get; }
 
     /// <summary>A grain's state in a site's storage; null if there is none.</summary>
     /// <param name="site">The site.</param>
     /// <param name="from">The state.</param>
     /// <param name="grain">The grain.</param>
-    /// <param name="isAdded">Whether the grain was imported before this site came: it then has what all sites shared.</param>
+    /// <param name="withShared">Whether a state that all sites shared counts as this site's. It must be imported once.</param>
     /// <exception cref="SiteUnavailableException">Unknown: the site or its storage did not answer, or the state is unreadable.</exception>
-    Task<T?> ReadAsync<T>(SiteId site, IImportedState from, Orleans.Runtime.GrainId grain, bool isAdded = false) where T : class;
+    Task<T?> ReadAsync<T>(SiteId site, IImportedState from, Orleans.Runtime.GrainId grain, bool withShared) where T : class;
 }

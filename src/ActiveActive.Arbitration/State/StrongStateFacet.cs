@@ -244,7 +244,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         var former = _context.ActivationServices.GetRequiredService<IFormerStates>();
         foreach (var site in former.Sites.OrderBy(site => site != _engine.Site))
         {
-            if (await former.ReadAsync<T>(site, _state, _context.GrainId) is not { } state) continue;
+            if (await former.ReadAsync<T>(site, _state, _context.GrainId, withShared: true) is not { } state) continue;
             var imported = StrongCell<T>.Encode(_codec, state, cell.Name);
             await cell.RunAsync(StrongOperation<T>.Storing(stored => stored.IsEmpty ? imported : stored), CancellationToken.None);
             return;

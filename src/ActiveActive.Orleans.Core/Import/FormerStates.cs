@@ -25,15 +25,15 @@ internal sealed class FormerStates(
         [.. services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Append(Link.Site).Order()];
 
     /// <inheritdoc/>
-    public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool isAdded = false) where T : class
+    public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class
     {
         var state = new FormerState(from.ImportFrom!, from.ImportState ?? from.Name, grain);
         if (from is StrongStateAttribute { IsStandIn: true })
             return (await shared.ReadAsync<T>(site, state with { IsTransactional = true }))?.State;
-        // Once strong state has stood in for the provider, it has the newer data. That exists once, so it counts as the first site's.
+        // Once strong state has stood in for the provider, it has the newer data. That exists once, so it counts for one site.
         var wasShared = services.GetService<StateKinds>()?.WasShared(grain.Type, state.Name) == true;
         if ((wasShared || providers.AreShared) && await ReadStrongAsync(state) is { IsEmpty: false } stored)
-            return site == Sites[0] && !isAdded && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
+            return withShared && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
         // Under that setting a cleared state may have left no mark.
         if (wasShared && grains.Options.Import == SharingImport.None && !grains.Options.KeepProviders.Contains(state.Provider)) return null;
         if (site == Link.Site) return await ReadAsync<T>(from, grain);

@@ -135,8 +135,10 @@ internal sealed class ReplicatedClassState<T>(
         var missing = sites.Where(site => !MergedClass.IsImported(merged.Value, site)).ToArray();
         if (missing.Length == 0) return;
         var found = new List<(SiteId Site, T? State)>();
+        // A grain that was imported before a site came has what all sites shared.
+        var isFirst = missing.Length == sites.Count;
         foreach (var site in missing)
-            found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, isAdded: missing.Length < sites.Count)));
+            found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
         // Nothing is stored for a grain that was only read.
         if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
         else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));

@@ -103,9 +103,9 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
             foreach (var other in Enumerable.Range(0, clusters.Count).Where(other => other != site))
             {
                 var at = Array.FindIndex(marks, mark => mark.Site == clusters[other].Site);
-                // A site that does not take part has no writes that this one could lack.
-                if (at < 0) NoteRecent(Pair(other, site), asked);
-                else if (marks[at].Time is { } settled) Note(Pair(site, other), settled, asked);
+                // A site that does not take part has no writes that this one could lack, unless it runs: it then speaks for itself.
+                if (at < 0 && clusters[other].Current is not { Gateways.Connected: > 0 }) NoteRecent(Pair(other, site), asked);
+                else if (at >= 0 && marks[at].Time is { } settled) Note(Pair(site, other), settled, asked);
             }
         }
         catch (Exception)

@@ -20,6 +20,9 @@ public sealed class PowerLossRepair(
     {
     }
 
+    /// <summary>Sites whose stores the operator has given up.</summary>
+    internal IReadOnlyCollection<SiteId> Without { get; init; } = [];
+
     /// <summary>Repairs. Safe to rerun after any failure.</summary>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>
@@ -33,13 +36,13 @@ public sealed class PowerLossRepair(
         if (groups.Count == 0)
             throw new AdminException(
                 ErrorSlugs.NotFound, CallOutcome.NotApplied, "the arbiter has no groups: nothing can be repaired from here.");
-        // The store that is left out may be the only one with the last writes.
+        // The store that is left out may be the only one with the last writes. A removal proves nothing: its undoing may be lost.
         var listed = new SiteChanges([.. await register.ListAsync(cancellationToken).ConfigureAwait(false)]).Sites!;
-        if (listed.Members.Except(sites.Select(logs => logs.Site)).ToArray() is [var lacking, ..])
+        if (listed.Known.Except([.. sites.Select(logs => logs.Site), .. Without]).Order().ToArray() is [var lacking, ..])
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"repair compares the stores of all sites: add --store {lacking}=CONNECTION. If that site is gone for good, "
-                + $"run 'client sites remove {lacking}' first.");
+                $"repair compares the stores of all sites: add --store {lacking}=CONNECTION. If that site is gone for good or is a "
+                + $"far site, add --without {lacking}.");
 
         progress($"closing {groups.Count} groups");
         var closed = new List<Closed>();

@@ -91,6 +91,28 @@ public sealed class LostSiteTests
     }
 
     [Fact]
+    public async Task BoundedRead_ARemovedSiteStillServesBehindACutLink_IsNotAnsweredWithoutItsWrites()
+    {
+        await using var sites = await StartAsync();
+        using var host = await ConnectAsync(sites);
+        await sites["a"].Operator().RemoveSiteAsync(sites["c"].Id, "kim", "closing");
+        sites.Cut("a", "c");
+        sites.Cut("b", "c");
+        await Until.AnswerAsync("site a to leave c out of its watermarks", () =>
+        {
+            sites.Advance(TimeSpan.FromSeconds(1));
+            return Watermarks.AskAsync(sites["a"].Grains, sites["a"].Memory.Others);
+        }, marks => marks is [{ Time: not null }]);
+        await sites["c"].Notice().PostAsync("only in c", (int)Ack.Local);
+
+        // Long enough for b's watermark, so that only c can be the reason.
+        using var route = RouteScope.Begin(new() { Pin = sites["a"].Id, MaxStaleness = TimeSpan.FromDays(1) });
+        var read = host.Services.GetRequiredService<IMultiClusterClient>().GetGrain<INotice>("x").ReadAsync();
+
+        Assert.Contains("have not reported", (await Assert.ThrowsAsync<SiteUnavailableException>(() => read)).Message);
+    }
+
+    [Fact]
     public async Task Watermark_OfAllSites_WaitsForTheOneThatIsCutOff()
     {
         await using var sites = await StartAsync();

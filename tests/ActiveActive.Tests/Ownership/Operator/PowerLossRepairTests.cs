@@ -146,6 +146,23 @@ public sealed class PowerLossRepairTests : OperatorTests
         Assert.Equal([StoreA.Member, storeC.Member], (await RecordAsync(Behind)).InSync);
     }
 
+    [Fact]
+    public async Task Repair_ASiteIsMarkedAsRemoved_NeedsItsStoreUnlessTheOperatorGivesItUp()
+    {
+        var storeC = new VolatileGroupLogs("c", "c0");
+        await HoldAsync(Behind, 4, StoreA.Member, StoreB.Member, storeC.Member);
+        StoreA.Write(Behind, 4, "abc");
+        StoreB.Write(Behind, 4, "ab");
+        var removal = OwnershipRecords.Encode(new SiteRemoval("kim", "closed", default));
+        await Register.CommitAsync(Protocol.Arbiter.ArbiterTransaction.Empty.Put(OwnershipKeys.Removal(storeC.Site), default, removal), Stop);
+
+        await RefusedAsync(() => RepairAsync(), "add --without c");
+        var repair = new PowerLossRepair(Register, [StoreA, StoreB], LeaseSpan, "repair", Time) { Without = [storeC.Site] };
+        await PassAsync(repair.RunAsync("kim", "power loss", _ => { }, Stop));
+
+        Assert.Equal([StoreA.Member], (await RecordAsync(Behind)).InSync);
+    }
+
     private Task<IReadOnlyList<RepairedGroup>> RepairAsync(string nonce = "repair") =>
         PassAsync(new PowerLossRepair(Register, StoreA, StoreB, LeaseSpan, nonce, Time).RunAsync("kim", "power loss", _ => { }, Stop));
 }
