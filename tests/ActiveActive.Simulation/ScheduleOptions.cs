@@ -10,6 +10,9 @@ internal static class ScheduleOptions
         new("--schedules") { Description = "Maximum number of schedules.", DefaultValueFactory = _ => int.MaxValue },
         new("--seconds") { Description = "Start no new schedule after this many seconds.", DefaultValueFactory = _ => defaultSeconds });
 
+    public static Option<int> Sites() =>
+        new Option<int>("--sites") { Description = "Sites.", DefaultValueFactory = _ => 2 }.AcceptOnlyFromAmong("2", "3", "4", "5");
+
     public static Option<int> Silos() => new("--silos") { Description = "Silos per site.", DefaultValueFactory = _ => 2 };
 
     public static Option<int> Workers() =>

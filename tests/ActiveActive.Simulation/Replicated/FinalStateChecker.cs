@@ -2,12 +2,16 @@ using ActiveActive.Crdts;
 
 namespace ActiveActive.Simulation.Replicated;
 
-/// <summary>Checks both stores after healing: they agree, no acknowledged write is lost, and nothing removed is back.</summary>
+/// <summary>Checks the stores after healing: they agree, no acknowledged write is lost, and nothing removed is back.</summary>
 internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedChange> history)
 {
     public void Check(bool collectsTombstones)
     {
-        var (a, b) = (stores[0].Content, stores[1].Content);
+        foreach (var other in stores.Skip(1)) Check(stores[0].Content, other.Content, collectsTombstones);
+    }
+
+    private void Check(StoreContent a, StoreContent b, bool collectsTombstones)
+    {
         foreach (var content in new[] { a, b })
         {
             if (content.Dirty.Count > 0)
@@ -47,8 +51,9 @@ internal sealed class FinalStateChecker(SimulatedStore[] stores, List<RecordedCh
     }
 
     private static string DescribeRepair(SimulatedStore store) =>
-        $"{store.Incarnation}: asked {store.Content.Asked}, answered {store.Content.Answered} under {store.Content.Whole}; "
-        + $"owed {store.Content.Owed}, told {store.Content.Told}, peer {store.Content.PeerIncarnation}";
+        $"{store.Incarnation}: " + string.Join("; ", store.Content.Inboxes.Select(peer =>
+            $"{peer.Key} is asked {peer.Value.Asked}, answered {peer.Value.Answered} under {peer.Value.Whole}, "
+            + $"owed {peer.Value.Owed}, told {peer.Value.Told}, known as {peer.Value.PeerIncarnation}"));
 
     private static string Describe(ReadOnlyMemory<byte> state)
     {

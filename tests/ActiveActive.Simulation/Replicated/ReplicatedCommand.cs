@@ -12,6 +12,7 @@ internal static class ReplicatedCommand
         var (seed, schedules, seconds) = ScheduleOptions.Create(defaultSeconds: double.MaxValue);
         var mutant = new Option<ReplicatedMutant>("--mutant") { Description = "A mistake to plant." };
         var silos = ScheduleOptions.Silos();
+        var sites = ScheduleOptions.Sites();
         var workers = ScheduleOptions.Workers();
         var tombstones = new Option<bool>("--tombstones")
         { Description = "With grains that are emptied and made again, and collection of tombstones." };
@@ -24,13 +25,13 @@ internal static class ReplicatedCommand
         var trace = ScheduleOptions.Trace();
         var command = new Command(
             "replicated", "Replicated state: one-commit writes, shipping, merging, repair.") { seed, schedules, seconds, silos, mutant,
-            workers, tombstones, memory, busy, known, taking, trace };
+            sites, workers, tombstones, memory, busy, known, taking, trace };
         command.SetAction(result =>
         {
             var options = new ReplicatedOptions(
                 result.GetValue(seed), result.GetValue(mutant))
             {
-                SilosPerSite = result.GetValue(silos),
+                Sites = result.GetValue(sites), SilosPerSite = result.GetValue(silos),
                 Tombstones = result.GetValue(tombstones), Memory = result.GetValue(memory), Trace = result.GetValue(trace),
                 Busy = result.GetValue(busy), Background = !result.GetValue(known), Gives = !result.GetValue(taking)
             };

@@ -97,4 +97,10 @@ public enum ReplicatedMutant
 
     /// <summary>An activation that reads again keeps what it had looked up, although another may have archived it since.</summary>
     LookUpOutlivesRead,
+
+    /// <summary>A tombstone is forgotten once two of three sites have buried it.</summary>
+    ThirdSiteNotAsked,
+
+    /// <summary>Sites that differ for no known cause do not exchange their retired lives.</summary>
+    RetiredLivesNotCompared,
 }

@@ -5,6 +5,9 @@ namespace ActiveActive.Simulation.Replicated;
 /// <param name="Mutant">What is planted.</param>
 public sealed record ReplicatedOptions(int Seed, ReplicatedMutant Mutant = ReplicatedMutant.None)
 {
+    /// <summary>Sites.</summary>
+    public int Sites { get; init; } = 2;
+
     /// <summary>Silos per site.</summary>
     public int SilosPerSite { get; init; } = 2;
 

@@ -4,18 +4,18 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// One schedule: two sites, each with silos, a store and a hub, plus a link, clients, and faults drawn from the seed. After healing, both
+/// One schedule: sites, each with silos, a store and a hub, plus links, clients, and faults drawn from the seed. After healing, all
 /// sites must converge with no acknowledged write lost and nothing removed back. The same options give the same trace.
 /// </summary>
 public sealed class ReplicatedSimulation
 {
-    private static readonly SiteId[] Sites = [SiteId.Parse("a"), SiteId.Parse("b")];
+    private readonly HashSet<(int, int)> _cuts = [];
     private readonly SimulatedStore[] _stores;
     private readonly SimulatedHub[] _hubs;
-    private readonly TimeSpan[] _skew = new TimeSpan[2];
+    private readonly TimeSpan[] _skew;
     private readonly SimulatedSilo[][] _silos;
-    private readonly int[] _shipper = new int[2];
-    private readonly int[] _reader = new int[2];
+    private readonly int[] _shipper;
+    private readonly int[] _reader;
     private readonly List<SimulatedSilo> _evicted = [];
     private int _runs;
     private bool _two;
@@ -23,6 +23,8 @@ public sealed class ReplicatedSimulation
     private ReplicatedSimulation(ReplicatedOptions options)
     {
         Options = options;
+        Sites = [.. Enumerable.Range(0, options.Sites).Select(site => SiteId.Parse($"{(char)('a' + site)}"))];
+        (_skew, _shipper, _reader) = (new TimeSpan[options.Sites], new int[options.Sites], new int[options.Sites]);
         World = new World(options.Seed, options.Trace);
         Invariants = new ReplicatedInvariants();
         var powerSafe = World.Chance(0.3);
@@ -36,7 +38,6 @@ public sealed class ReplicatedSimulation
     internal World World { get; }
     internal ReplicatedInvariants Invariants { get; }
     internal List<RecordedChange> History { get; } = [];
-    internal bool LinkIsCut { get; private set; }
     internal int Gaps { get; set; }
     internal int Merges { get; private set; }
     internal int Incarnations { get; set; }
@@ -44,6 +45,8 @@ public sealed class ReplicatedSimulation
     internal int Patches { get; set; }
     internal int FoundInArchive { get; set; }
     internal (int All, int Old) Reads { get; set; }
+
+    private SiteId[] Sites { get; }
 
     /// <summary>Runs one schedule.</summary>
     public static ReplicatedResult Run(ReplicatedOptions options)
@@ -69,7 +72,9 @@ public sealed class ReplicatedSimulation
         };
     }
 
-    internal static SiteId PeerOf(SiteId site) => site == Sites[0] ? Sites[1] : Sites[0];
+    internal SiteId[] PeersOf(SiteId site) => [.. Sites.Where(other => other != site)];
+
+    internal bool IsCut(SiteId one, SiteId other) => _cuts.Contains(LinkOf(Index(one), Index(other)));
 
     internal SimulatedStore StoreOf(SiteId site) => _stores[Index(site)];
 
@@ -157,7 +162,9 @@ public sealed class ReplicatedSimulation
         }
     }
 
-    private static int Index(SiteId site) => site == Sites[0] ? 0 : 1;
+    private static (int, int) LinkOf(int one, int other) => (Math.Min(one, other), Math.Max(one, other));
+
+    private int Index(SiteId site) => Array.IndexOf(Sites, site);
 
     private void Run()
     {
@@ -175,10 +182,10 @@ public sealed class ReplicatedSimulation
                 Every(ReplicatedInvariants.MostAge / 10_000, () => Each(silo => silo.Look()));
         }
 
-        Every(20, () => Each(silo => silo.Applier.Poll()));
-        Every(200, () => Each(silo => silo.Repair.Receive()));
-        if (Options.Background) Every(1500, () => Each(silo => silo.Repair.Look()));
-        Every(200, () => Each(silo => silo.Applier.Tell()));
+        Every(20, () => Each(silo => silo.Appliers.ForEach(applier => applier.Poll())));
+        Every(200, () => Each(silo => silo.Repairs.ForEach(repair => repair.Receive())));
+        if (Options.Background) Every(1500, () => Each(silo => silo.Repairs.ForEach(repair => repair.Look())));
+        Every(200, () => Each(silo => silo.Appliers.ForEach(applier => applier.Tell())));
         Every(300, () => Each(silo => silo.Relay.Sweep()));
         Every(500, ReplayParked);
         if (Options.Tombstones) Every(60, () => Each(silo => silo.Collector.Turn()));
@@ -216,14 +223,15 @@ public sealed class ReplicatedSimulation
         foreach (var site in Sites)
         {
             if (ShipperOf(site) is not { } silo || silo.Store.IsAway) continue;
-            foreach (var (id, parked) in silo.Store.Content.Parked.OrderBy(p => p.Key, StringComparer.Ordinal))
+            foreach (var (id, (origin, parked)) in silo.Store.Content.Parked.OrderBy(p => p.Key, StringComparer.Ordinal))
             {
                 Merge(silo, parked.Grain, Causal<Basket>.Decode(parked.Delta), (outcome, farFuture) =>
                 {
                     if (farFuture || outcome is not (ChangeOutcome.Applied or ChangeOutcome.AlreadyApplied)) return;
                     var incarnation = silo.Store.Incarnation;
                     silo.Store.Run(() => silo.Store.Update(
-                        incarnation, c => SimulatedApplier.Owe(c, [parked]) with { Parked = c.Parked.Remove(id) }), _ => { }, _ => { });
+                        incarnation, c => SimulatedApplier.Owe(c, origin, [parked]) with { Parked = c.Parked.Remove(id) }),
+                        _ => { }, _ => { });
                 });
             }
         }
@@ -233,7 +241,7 @@ public sealed class ReplicatedSimulation
     {
         if (World.IsCalm) return;
         World.At(World.Between(100, 1200), Fault);
-        var site = World.Random.Next(2);
+        var site = World.Random.Next(Sites.Length);
         switch (World.Random.Next(14))
         {
             case 0:
@@ -257,8 +265,9 @@ public sealed class ReplicatedSimulation
                 break;
             case 6:
                 World.Note("link cut");
-                LinkIsCut = true;
-                World.At(World.Between(200, 4000), () => LinkIsCut = false);
+                var link = LinkOf(site, (site + 1) % Sites.Length);
+                _cuts.Add(link);
+                World.At(World.Between(200, 4000), () => _cuts.Remove(link));
                 break;
             case 7 or 8:
                 World.Note("partition moves", site);
@@ -275,10 +284,10 @@ public sealed class ReplicatedSimulation
                 break;
             case 11 when World.Chance(0.5):
                 World.Note("cold start");
-                for (var both = 0; both < 2; both++)
+                for (var each = 0; each < Sites.Length; each++)
                 {
-                    for (var silo = 0; silo < Options.SilosPerSite; silo++) KillSilo(both, silo);
-                    RestartStore(both);
+                    for (var silo = 0; silo < Options.SilosPerSite; silo++) KillSilo(each, silo);
+                    RestartStore(each);
                 }
 
                 break;
@@ -312,7 +321,7 @@ public sealed class ReplicatedSimulation
     {
         if (World.IsCalm) return;
         World.At(World.Between(1000, 6000), HaltSilo);
-        var (site, number) = (World.Random.Next(2), World.Random.Next(Options.SilosPerSite));
+        var (site, number) = (World.Random.Next(Sites.Length), World.Random.Next(Options.SilosPerSite));
         var silo = _silos[site][number];
         if (!silo.IsAlive || silo.IsHalted) return;
         World.Note("halt", silo.Run, silo.ToString);
@@ -364,9 +373,9 @@ public sealed class ReplicatedSimulation
     {
         World.Note("heal");
         World.IsCalm = true;
-        LinkIsCut = false;
+        _cuts.Clear();
         _two = false;
-        for (var site = 0; site < 2; site++)
+        for (var site = 0; site < Sites.Length; site++)
         {
             _skew[site] = TimeSpan.Zero;
             _hubs[site].IsAway = false;

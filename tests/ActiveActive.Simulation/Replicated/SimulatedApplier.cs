@@ -4,9 +4,9 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// Reads and applies the other site's hub from one silo, and records gaps, like the product's applier and stream provider.
+/// Reads and applies another site's hub from one silo, and records gaps, like the product's applier and stream provider.
 /// </summary>
-internal sealed class SimulatedApplier(SimulatedSilo silo)
+internal sealed class SimulatedApplier(SimulatedSilo silo, SiteId peer)
 {
     private PartitionInbox? _inbox;
     private string _inboxIncarnation = "";
@@ -16,7 +16,7 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
 
     private ReplicatedSimulation Simulation => silo.Simulation;
 
-    private SimulatedHub Hub => Simulation.HubOf(ReplicatedSimulation.PeerOf(silo.Site));
+    private SimulatedHub Hub => Simulation.HubOf(peer);
 
     /// <summary>One turn of the reader; called again and again.</summary>
     public void Poll()
@@ -50,10 +50,11 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
     private void Begin(StoreContent content, string incarnation)
     {
         _inboxIncarnation = incarnation;
-        _inbox = new PartitionInbox(content.InboxIncarnation == incarnation ? content.Inbox : null);
+        var stored = content.From(peer);
+        _inbox = new PartitionInbox(stored.Incarnation == incarnation ? stored.Checkpoint : null);
         var isAnother = _hub.Length > 0 && _hub != Hub.Identity;
         _hub = Hub.Identity;
-        var known = content.CheckpointIncarnation == incarnation && content.CheckpointHub == _hub ? content.CheckpointOffset : -1;
+        var known = stored.Incarnation == incarnation && stored.Hub == _hub ? stored.Offset : -1;
         _next = known < 0 ? Hub.Start : known + 1;
         if (isAnother || _next < Hub.Start || _next > Hub.End) AskThen(() => _next = Hub.Start);
     }
@@ -122,7 +123,7 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
             var incarnation = _inboxIncarnation;
             silo.Store.Run(
                 () => (Known: silo.Store.Update(
-                    incarnation, c => Advance(Park(Owe(c, events.Except(parked)), parked), checkpoint, hub, next - 1)), 0),
+                    incarnation, c => Advance(Park(Owe(c, peer, events.Except(parked)), parked), checkpoint, hub, next - 1)), 0),
                 answer => Go(() =>
                 {
                     if (!answer.Known) _inbox = null;
@@ -140,48 +141,36 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
     /// </summary>
     public void Tell()
     {
-        var content = silo.Store.Content;
-        if (!silo.IsAlive || content.Owed == content.Told || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || Simulation.LinkIsCut)
-            return;
-        var (incarnation, owed) = (content.Incarnation, content.Owed);
-        var peer = Simulation.StoreOf(ReplicatedSimulation.PeerOf(silo.Site));
-        peer.Run(() => peer.Update(peer.Incarnation, c => c with { Asked = c.Asked + 1 }), _ =>
+        var (incarnation, inbox) = (silo.Store.Incarnation, silo.Store.Content.From(peer));
+        if (!silo.IsAlive || inbox.Owed == inbox.Told || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || silo.IsCutFrom(peer)) return;
+        var there = Simulation.StoreOf(peer);
+        there.Run(() => there.Update(there.Incarnation, silo.Site, i => i with { Asked = i.Asked + 1 }), _ =>
         {
-            if (silo.IsAlive)
-                silo.Store.Run(() => silo.Store.Update(incarnation, c => c with { Told = Math.Max(c.Told, owed) }), _ => { }, _ => { });
+            if (!silo.IsAlive) return;
+            silo.Store.Run(
+                () => silo.Store.Update(incarnation, peer, i => i with { Told = Math.Max(i.Told, inbox.Owed) }), _ => { }, _ => { });
         }, _ => { });
     }
 
-    public static StoreContent Owe(StoreContent content, IEnumerable<ShippedDelta> applied) =>
-        content.PeerIncarnation.Length > 0
-        && applied.Any(e => e.Incarnation != content.PeerIncarnation
-            || GrainLife.Parse(e.Interval.Life).Incarnation != content.PeerIncarnation)
-            ? content with { Owed = content.Owed + 1 } : content;
+    public static StoreContent Owe(StoreContent content, SiteId origin, IEnumerable<ShippedDelta> applied) =>
+        content.From(origin).PeerIncarnation is { Length: > 0 } asker
+        && applied.Any(e => e.Incarnation != asker || GrainLife.Parse(e.Interval.Life).Incarnation != asker)
+            ? content.Change(origin, inbox => inbox with { Owed = inbox.Owed + 1 }) : content;
 
-    private static StoreContent Park(StoreContent content, List<ShippedDelta> events)
+    private StoreContent Park(StoreContent content, List<ShippedDelta> events)
     {
         foreach (var single in events)
             content = content with
             {
                 Parked = content.Parked.SetItem(
-                $"{single.Incarnation}/{single.Number.Number}/{single.Interval.To}", single)
+                $"{peer}/{single.Incarnation}/{single.Number.Number}/{single.Interval.To}", (peer, single))
             };
         return content;
     }
 
-    private static StoreContent Advance(StoreContent content, InboxCheckpoint checkpoint, string hub, long offset)
-    {
-        var isSame = content.CheckpointIncarnation == content.Incarnation && content.CheckpointHub == hub;
-        if (isSame && offset < content.CheckpointOffset) return content;
-        return content with
-        {
-            Inbox = checkpoint,
-            InboxIncarnation = content.Incarnation,
-            CheckpointHub = hub,
-            CheckpointIncarnation = content.Incarnation,
-            CheckpointOffset = offset,
-        };
-    }
+    private StoreContent Advance(StoreContent content, InboxCheckpoint checkpoint, string hub, long offset) => content.Change(
+        peer, inbox => inbox.Incarnation == content.Incarnation && inbox.Hub == hub && offset < inbox.Offset
+            ? inbox : inbox with { Checkpoint = checkpoint, Incarnation = content.Incarnation, Hub = hub, Offset = offset });
 
     /// <summary>Durably records that state is needed, then continues.</summary>
     private void AskThen(Action then, bool stayBusy = false)
@@ -194,7 +183,7 @@ internal sealed class SimulatedApplier(SimulatedSilo silo)
         }
 
         var incarnation = silo.Store.Incarnation;
-        silo.Store.Run(() => silo.Store.Update(incarnation, c => c with { Asked = c.Asked + 1 }), _ =>
+        silo.Store.Run(() => silo.Store.Update(incarnation, peer, i => i with { Asked = i.Asked + 1 }), _ =>
         {
             if (!silo.IsAlive) return;
             then();

@@ -4,7 +4,7 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>
-/// Buries and forgets tombstones, like the partition's owner in the product: asks both sites, then retires the lives at the other site
+/// Buries and forgets tombstones, like the partition's owner in the product: asks every site, then retires the lives at the other sites
 /// first.
 /// </summary>
 internal sealed class SimulatedCollector(SimulatedSilo silo)
@@ -14,13 +14,13 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
 
     private ReplicatedSimulation Simulation => silo.Simulation;
 
-    private SiteId Peer => ReplicatedSimulation.PeerOf(silo.Site);
+    private SiteId[] Asked => Simulation.PeersOf(silo.Site)[Simulation.Options.Mutant == ReplicatedMutant.ThirdSiteNotAsked ? ..1 : ..];
 
     /// <summary>One turn; called again and again.</summary>
     public void Turn()
     {
         var content = silo.Store.Content;
-        if (_busy || !silo.IsAlive || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || !content.IsWhole) return;
+        if (_busy || !silo.IsAlive || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || !silo.Store.IsWhole) return;
         var round = ++_round;
         _busy = true;
         // Covers steps that get no reply: a silo or a reply can be lost at any point.
@@ -81,27 +81,30 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
     {
         if (!silo.IsAlive || round != _round) return;
         var isEarly = Simulation.Options.Mutant == ReplicatedMutant.TombstoneCollectedEarly;
-        var plan = new CollectionPlan(silo.Site, grains, here, isEarly ? [] : [Peer]);
+        var plan = new CollectionPlan(silo.Site, grains, here, isEarly ? [] : Asked);
         if (plan.Tombstones.Count == 0 || isEarly)
         {
             Retire(plan, round);
             return;
         }
 
-        if (Simulation.LinkIsCut) return;
-        silo.Later(silo.World.Between(2, 10) / 1000.0, () => Ask(Peer, plan.Tombstones, there =>
+        var open = Asked.Length;
+        foreach (var peer in Asked.Where(peer => !silo.IsCutFrom(peer)))
         {
-            if (!silo.IsAlive || round != _round || Simulation.LinkIsCut) return;
-            plan.Answer(Peer, there);
-            Confirm(plan, new Queue<(SiteId, IReadOnlyList<string>)>(plan.Doubtful), round);
-        }));
+            silo.Later(silo.World.Between(2, 10) / 1000.0, () => Ask(peer, plan.Tombstones, there =>
+            {
+                if (!silo.IsAlive || round != _round || silo.IsCutFrom(peer)) return;
+                plan.Answer(peer, there);
+                if (--open == 0) Confirm(plan, new Queue<(SiteId, IReadOnlyList<string>)>(plan.Doubtful), round);
+            }));
+        }
     }
 
     private void Confirm(CollectionPlan plan, Queue<(SiteId Site, IReadOnlyList<string> Grains)> doubtful, int round)
     {
         if (!silo.IsAlive || round != _round) return;
         if (!doubtful.TryDequeue(out var next)) Retire(plan, round);
-        else if (next.Site == silo.Site || !Simulation.LinkIsCut)
+        else if (!silo.IsCutFrom(next.Site))
             Ask(next.Site, next.Grains, again =>
             {
                 plan.Confirm(next.Grains, again);
@@ -122,13 +125,18 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
         // Record it here first: whichever store loses the record can then learn it from the other.
         Retire(silo, lives, [], noted =>
         {
-            if (!noted || !silo.IsAlive || round != _round || Simulation.LinkIsCut || Simulation.ShipperOf(Peer) is not { } peer) return;
-            Retire(peer, lives, grains, forgotten =>
+            if (!noted || !silo.IsAlive || round != _round) return;
+            var others = Simulation.PeersOf(silo.Site);
+            var open = others.Length;
+            foreach (var peer in others.Where(site => !silo.IsCutFrom(site)).Select(Simulation.ShipperOf).OfType<SimulatedSilo>())
             {
-                // Keep the local record until the other site has forgotten too: it triggers the retry.
-                if (forgotten && silo.IsAlive && round == _round && !Simulation.LinkIsCut)
-                    Retire(silo, lives, grains, done => Unmark(plan, done, round));
-            });
+                Retire(peer, lives, grains, forgotten =>
+                {
+                    // Keep the local record until the other sites have forgotten too: it triggers the retry.
+                    if (forgotten && silo.IsAlive && round == _round && !silo.IsCutFrom(peer.Site) && --open == 0)
+                        Retire(silo, lives, grains, done => Unmark(plan, done, round));
+                });
+            }
         });
     }
 
@@ -136,7 +144,7 @@ internal sealed class SimulatedCollector(SimulatedSilo silo)
     private void Ask(SiteId site, IReadOnlyList<string> grains, Action<Burial[]> done)
     {
         var store = Simulation.StoreOf(site);
-        if (store.IsAway || !store.Content.IsWhole || Simulation.ShipperOf(site) is not { } asked) return;
+        if (store.IsAway || !store.IsWhole || Simulation.ShipperOf(site) is not { } asked) return;
         var (burials, open, incarnation) = (new Burial[grains.Count], grains.Count, store.Incarnation);
         store.Run(() => store.Content, content =>
         {

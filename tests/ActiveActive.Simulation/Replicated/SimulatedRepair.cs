@@ -4,7 +4,7 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Simulation.Replicated;
 
 /// <summary>Runs <see cref="PartitionComparison"/> from one silo, like the product's agent: on known gaps, and periodically.</summary>
-internal sealed class SimulatedRepair(SimulatedSilo silo)
+internal sealed class SimulatedRepair(SimulatedSilo silo, SiteId peer)
 {
     /// <summary>Deadline of the running comparison; one that gets no reply by then is abandoned.</summary>
     private long _busyUntil;
@@ -13,31 +13,37 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
 
     private ReplicatedSimulation Simulation => silo.Simulation;
 
-    private SiteId Peer => ReplicatedSimulation.PeerOf(silo.Site);
+    private bool IsCut => silo.IsCutFrom(peer);
 
-    private SimulatedStore There => Simulation.StoreOf(Peer);
+    private SimulatedStore There => Simulation.StoreOf(peer);
 
     /// <summary>Fetches missing state, if a gap is known.</summary>
     public void Receive()
     {
         var content = silo.Store.Content;
-        if (content.Whole == content.Incarnation && content.Asked <= content.Answered) return;
-        var (incarnation, asked) = (content.Incarnation, content.Asked);
+        if (content.HasAllOf(peer)) return;
+        var (incarnation, asked) = (content.Incarnation, content.From(peer).Asked);
         Begin(ComparisonScope.Everything, comparison =>
         {
             if (!comparison.IsWhole) return;
             silo.Store.Run(() => silo.Store.Update(
-                incarnation, c => c with { Answered = Math.Max(c.Answered, asked), Whole = incarnation }), _ => { }, _ => { });
+                incarnation, peer, i => i with { Answered = Math.Max(i.Answered, asked), Whole = incarnation }), _ => { }, _ => { });
         });
     }
 
     /// <summary>A periodic comparison, with no known gap.</summary>
-    public void Look() => Begin(ComparisonScope.Lasting, _ => { });
+    public void Look() => Begin(ComparisonScope.Lasting, comparison =>
+    {
+        if (comparison.Differences == 0 || !Simulation.Options.Tombstones || IsCut || There.IsAway
+            || Simulation.Options.Mutant == ReplicatedMutant.RetiredLivesNotCompared) return;
+        There.Retire(There.Incarnation, silo.Store.Content.Retired.Lives, learned: true);
+        var (incarnation, lives) = (silo.Store.Incarnation, There.Content.Retired.Lives);
+        silo.Store.Run(() => silo.Store.Retire(incarnation, lives, learned: true), _ => { }, _ => { });
+    });
 
     private void Begin(ComparisonScope scope, Action<PartitionComparison> done)
     {
-        if (silo.World.Now < _busyUntil || !silo.IsAlive || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || Simulation.LinkIsCut)
-            return;
+        if (silo.World.Now < _busyUntil || !silo.IsAlive || silo.Store.IsAway || !Simulation.ShipsFrom(silo) || IsCut) return;
         _busyUntil = silo.World.Now + 10_000_000;
         // Small limits, to reach every path of the state machine.
         var limits = new ComparisonLimits { BucketsAtOnce = 1, GrainsAtOnce = 2, MaxDifferences = 2 };
@@ -120,7 +126,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
                 {
                     // Record the requester before reading: whatever is applied there later is then owed to this site.
                     if (turn.Scope == ComparisonScope.Everything && Simulation.Options.Mutant != ReplicatedMutant.LateEventsNotOwed)
-                        There.Update(There.Incarnation, c => c with { PeerIncarnation = turn.Incarnation });
+                        There.Update(There.Incarnation, silo.Site, i => i with { PeerIncarnation = turn.Incarnation });
                     return ComparisonReply.Differing(step.Marks, There.ReadDigests(), comparison.Salt);
                 }, comparison.OnBuckets);
                 break;
@@ -180,7 +186,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
 
         turn.Reach(() =>
         {
-            if (Simulation.ShipperOf(Peer) is not { } merging)
+            if (Simulation.ShipperOf(peer) is not { } merging)
             {
                 turn.BreakOff();
                 return;
@@ -188,8 +194,8 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
 
             Simulation.Merge(merging, key, Causal<Basket>.Decode(state.State), (outcome, farFuture) =>
             {
-                There.Update(There.Incarnation,
-                    c => c.PeerIncarnation.Length > 0 && c.PeerIncarnation != turn.Incarnation ? c with { Owed = c.Owed + 1 } : c);
+                There.Update(There.Incarnation, silo.Site,
+                    i => i.PeerIncarnation.Length > 0 && i.PeerIncarnation != turn.Incarnation ? i with { Owed = i.Owed + 1 } : i);
                 var now = There.Content.Grains.GetValueOrDefault(key)?.Digest ?? 0;
                 if (farFuture) turn.Next(() => turn.Comparison.OnPushed([PushOutcome.Refused]));
                 else if (outcome is ChangeOutcome.Applied or ChangeOutcome.AlreadyApplied)
@@ -243,7 +249,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
         /// <summary>Reaches the other site, if it is reachable by then.</summary>
         public void Reach(Action there) => repair.Silo.Later(repair.Silo.World.Between(2, 10) / 1000.0, () =>
         {
-            if (repair.Simulation.LinkIsCut || repair.There.IsAway) BreakOff();
+            if (repair.IsCut || repair.There.IsAway) BreakOff();
             else there();
         });
 
@@ -253,7 +259,7 @@ internal sealed class SimulatedRepair(SimulatedSilo silo)
             var result = there();
             repair.Silo.Later(repair.Silo.World.Between(2, 10) / 1000.0, () =>
             {
-                if (repair.Simulation.LinkIsCut) BreakOff();
+                if (repair.IsCut) BreakOff();
                 else if (goOn) Next(() => answer(result));
                 else answer(result);
             });

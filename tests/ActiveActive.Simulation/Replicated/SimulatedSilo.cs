@@ -15,8 +15,8 @@ internal sealed class SimulatedSilo
     {
         (Simulation, Site, Number, Run) = (simulation, site, number, run);
         Relay = new SimulatedRelay(this);
-        Applier = new SimulatedApplier(this);
-        Repair = new SimulatedRepair(this);
+        Appliers = [.. simulation.PeersOf(site).Select(peer => new SimulatedApplier(this, peer))];
+        Repairs = [.. simulation.PeersOf(site).Select(peer => new SimulatedRepair(this, peer))];
         Collector = new SimulatedCollector(this);
     }
 
@@ -29,14 +29,16 @@ internal sealed class SimulatedSilo
     /// <summary>Whether the process is paused; messages to it queue up.</summary>
     public bool IsHalted { get; private set; }
     public SimulatedRelay Relay { get; }
-    public SimulatedApplier Applier { get; }
-    public SimulatedRepair Repair { get; }
+    public List<SimulatedApplier> Appliers { get; }
+    public List<SimulatedRepair> Repairs { get; }
     public SimulatedCollector Collector { get; }
     public World World => Simulation.World;
     public SimulatedStore Store => Simulation.StoreOf(Site);
 
     /// <summary>The site's wall clock, which may be wrong.</summary>
     public DateTimeOffset WallClock => DateTimeOffset.UnixEpoch.AddDays(1).AddMicroseconds(World.Now) + Simulation.SkewOf(Site);
+
+    public bool IsCutFrom(SiteId peer) => Simulation.IsCut(Site, peer);
 
     public SimulatedActivation Activate(string grain)
     {

@@ -30,6 +30,9 @@ internal sealed partial class SimulatedStore(World world, ReplicatedSimulation s
 
     public bool IsAway { get; set; }
 
+    /// <summary>Whether nothing needs to be requested from any other site.</summary>
+    public bool IsWhole => simulation.PeersOf(site).All(Content.HasAllOf);
+
     /// <summary>Whether acknowledged writes survive the death of the store.</summary>
     public bool IsPowerSafe { get; init; }
 
@@ -277,6 +280,9 @@ internal sealed partial class SimulatedStore(World world, ReplicatedSimulation s
         Change(change(Content), null);
         return true;
     }
+
+    public bool Update(string incarnation, SiteId peer, Func<InboxContent, InboxContent> change) =>
+        Update(incarnation, content => content.Change(peer, change));
 
     /// <summary>Dies and comes back: with everything, or without its last writes and as another incarnation.</summary>
     public void Restart()

@@ -28,17 +28,8 @@ internal sealed record StoreContent
     /// <summary>Digests of the buckets, and since which start of the server they were counted.</summary>
     public System.Collections.Immutable.ImmutableArray<long> Digests { get; init; } = [0, 0];
     public int CountedSince { get; init; }
-    public InboxCheckpoint? Inbox { get; init; }
-    public string InboxIncarnation { get; init; } = "";
-    public string CheckpointHub { get; init; } = "";
-    public string CheckpointIncarnation { get; init; } = "";
-    public long CheckpointOffset { get; init; } = -1;
-    public long Asked { get; init; }
-    public long Answered { get; init; }
-    public string Whole { get; init; } = "";
-
-    /// <summary>Whether nothing needs to be requested from the other site.</summary>
-    public bool IsWhole => Whole == Incarnation && Asked <= Answered;
+    public System.Collections.Immutable.ImmutableDictionary<SiteId, InboxContent> Inboxes { get; init; } =
+        System.Collections.Immutable.ImmutableDictionary<SiteId, InboxContent>.Empty;
 
     public RetiredLives Retired { get; init; } = RetiredLives.None;
 
@@ -50,12 +41,35 @@ internal sealed record StoreContent
     public bool IsUnswept { get; init; }
     public long Learned { get; init; }
 
+    public System.Collections.Immutable.ImmutableDictionary<string, (SiteId Origin, ShippedDelta Event)> Parked { get; init; } =
+        System.Collections.Immutable.ImmutableDictionary<string, (SiteId, ShippedDelta)>.Empty;
+
+    public InboxContent From(SiteId peer) => Inboxes.GetValueOrDefault(peer) ?? new();
+
+    public StoreContent Change(SiteId peer, Func<InboxContent, InboxContent> change) =>
+        this with { Inboxes = Inboxes.SetItem(peer, change(From(peer))) };
+
+    /// <summary>Whether nothing needs to be requested from another site.</summary>
+    public bool HasAllOf(SiteId peer) => From(peer) is var inbox && inbox.Whole == Incarnation && inbox.Asked <= inbox.Answered;
+}
+
+/// <summary>What a store knows of its exchange with one other site.</summary>
+internal sealed record InboxContent
+{
+    public InboxCheckpoint? Checkpoint { get; init; }
+
+    /// <summary>Of this store, when the checkpoint was written.</summary>
+    public string Incarnation { get; init; } = "";
+    public string Hub { get; init; } = "";
+    public long Offset { get; init; } = -1;
+    public long Asked { get; init; }
+    public long Answered { get; init; }
+    public string Whole { get; init; } = "";
+
     /// <summary>Incarnation of the other site's store when it last asked for state.</summary>
     public string PeerIncarnation { get; init; } = "";
     public long Owed { get; init; }
     public long Told { get; init; }
-    public System.Collections.Immutable.ImmutableDictionary<string, ShippedDelta> Parked { get; init; } =
-        System.Collections.Immutable.ImmutableDictionary<string, ShippedDelta>.Empty;
 }
 
 /// <summary>The last state of a grain that was written whole, and the patches since.</summary>

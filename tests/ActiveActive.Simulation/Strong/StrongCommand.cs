@@ -12,8 +12,7 @@ internal static class StrongCommand
         var forgets = new Option<bool>("--arbiter-forgets") { Description = "The arbiter may lose its last transactions." };
         var cells = new Option<bool>("--cells") { Description = "Cells, patches, records, copies and forced takeovers." };
         var silos = ScheduleOptions.Silos();
-        var sites = new Option<int>("--sites") { Description = "Sites.", DefaultValueFactory = _ => 2 };
-        sites.AcceptOnlyFromAmong("2", "3", "4", "5");
+        var sites = ScheduleOptions.Sites();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
         var stores = new Option<int>("--stores") { Description = "Stores per site; not with --cells.", DefaultValueFactory = _ => 1 };
         var workers = ScheduleOptions.Workers();

@@ -52,6 +52,16 @@ public sealed class ReplicatedSimulationTests
         Assert.InRange(results.Sum(r => r.Removed), 200, int.MaxValue);
     }
 
+    [Fact]
+    public void Run_ThreeSites_NothingRemovedComesBackAndNoTombstoneStays()
+    {
+        ReplicatedResult[] results =
+            [.. Enumerable.Range(1, 8).Select(seed => ReplicatedSimulation.Run(new(seed) { Sites = 3, Tombstones = true }))];
+
+        Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
+        Assert.InRange(results.Sum(r => r.Removed), 50, int.MaxValue);
+    }
+
     /// <summary>
     /// G8 with activations that live long, and silos that are halted for up to 12 s, evicted, and called and writing for some seconds more.
     /// </summary>
@@ -125,6 +135,8 @@ public sealed class ReplicatedSimulationTests
         { ReplicatedMutant.PatchOnWrongBase, 1, 20 },
         { ReplicatedMutant.OperationForgottenEarly, 1, 20 },
         { ReplicatedMutant.LookUpOutlivesRead, 1, 20 },
+        { ReplicatedMutant.ThirdSiteNotAsked, 1, 20 },
+        { ReplicatedMutant.RetiredLivesNotCompared, 1, 20 },
     };
 
     [Fact]
@@ -142,11 +154,13 @@ public sealed class ReplicatedSimulationTests
         for (var seed = first; seed < first + most; seed++)
             if (ReplicatedSimulation.Run(new ReplicatedOptions(seed, mutant)
             {
-                Background = false,
+                Sites = mutant >= ReplicatedMutant.ThirdSiteNotAsked ? 3 : 2,
+                Background = mutant >= ReplicatedMutant.ThirdSiteNotAsked,
                 Gives = mutant is not (ReplicatedMutant.ShippedMarkIgnoresLife or ReplicatedMutant.ShortAnswerEndsRange),
                 Memory = mutant is >= ReplicatedMutant.MemoryNeverCompared and < ReplicatedMutant.PatchOnWrongBase,
-                Busy = mutant >= ReplicatedMutant.PatchOnWrongBase,
-                Tombstones = mutant is >= ReplicatedMutant.TombstoneCollectedEarly and < ReplicatedMutant.MemoryNeverCompared,
+                Busy = mutant is >= ReplicatedMutant.PatchOnWrongBase and < ReplicatedMutant.ThirdSiteNotAsked,
+                Tombstones = mutant is >= ReplicatedMutant.TombstoneCollectedEarly and < ReplicatedMutant.MemoryNeverCompared
+                    or >= ReplicatedMutant.ThirdSiteNotAsked,
             }).Violation is not null) return;
         Assert.Fail($"{mutant} was not found in {most} schedules.");
     }

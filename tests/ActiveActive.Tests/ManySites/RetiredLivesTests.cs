@@ -1,0 +1,43 @@
+using ActiveActive.Crdts;
+using ActiveActive.Protocol.Replication;
+using ActiveActive.Replication;
+using ActiveActive.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using static ActiveActive.Tests.ManySites.SiteFixture;
+
+namespace ActiveActive.Tests.ManySites;
+
+/// <summary>G2: a collection of tombstones that broke off after one site does not leave the sites different.</summary>
+public sealed class RetiredLivesTests
+{
+    [Fact]
+    public async Task RetiredLife_ThatOneSitesGrainHasForgotten_IsLearnedByComparing()
+    {
+        var options = Options();
+        options.Settings["Replication:ComparePeriod"] = "00:00:02";
+        await using var sites = await TestSites.StartAsync(["a", "b"], options: options, cancellationToken: Stop);
+        var (a, b) = (Runtime(sites["a"]), Runtime(sites["b"]));
+        await sites["a"].Notice().PostAsync("old", (int)Ack.Remote);
+        await sites["b"].Notice().PostAsync("new", (int)Ack.Remote);
+        var partition = b.Keys.PartitionFor(sites["b"].Notice().GetGrainId().ToString());
+        await WholeAsync(sites, partition);
+        var key = Assert.Single(await b.Store.ListGrainsAsync(partition, "", 2, Stop));
+        var lives = (await LivesAsync(b, key)).OfSite(sites["a"].Id);
+        Assert.False(lives.IsEmpty);
+
+        Assert.True(await b.Tombstones.RetireAsync(partition, b.Store.IncarnationOf(partition), lives, [key], Stop));
+
+        await Until.AnswerAsync("site a to forget the life", () => LivesAsync(a, key), left => !left.Covers(lives));
+        Assert.Equal("new", await sites["a"].Notice().ReadAsync());
+    }
+
+    private static ReplicationRuntime Runtime(TestSite site) => site.Services.GetRequiredService<ReplicationRuntime>();
+
+    private static async Task<LifeSet> LivesAsync(ReplicationRuntime site, string key) =>
+        LifeSet.Of(CausalContext.Peek((await site.Store.ReadStateAsync(key, Stop)).State).Lives.ToArray());
+
+    /// <summary>A site that is being filled would ask for the lives anyway.</summary>
+    private static Task<bool[]> WholeAsync(TestSites sites, int partition) => Task.WhenAll(sites.All.Select(site => Until.AnswerAsync(
+        $"site {site.Id} to lack nothing", () => Runtime(site).Tombstones.IsWholeAsync(partition, [.. Runtime(site).Peers], Stop),
+        isWhole => isWhole)));
+}
