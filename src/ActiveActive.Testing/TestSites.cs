@@ -17,6 +17,7 @@ public sealed class TestSites : IAsyncDisposable
 {
     internal static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
     private const int MostSites = 8;
+    private const string Far = ":far";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private readonly InMemoryWorld _world;
 
@@ -29,6 +30,8 @@ public sealed class TestSites : IAsyncDisposable
     /// <summary>The sites, in the order given. At the start the first owns the strong state.</summary>
     public IReadOnlyList<TestSite> All { get; }
 
+    internal InMemoryWorld World => _world;
+
     private IEnumerable<(TestSite One, TestSite Other)> Pairs =>
         from one in All.Index() from other in All.Skip(one.Index + 1) select (one.Item, other);
 
@@ -38,7 +41,7 @@ public sealed class TestSites : IAsyncDisposable
         ?? throw new ArgumentException($"there is no site '{id}': the sites are {string.Join(", ", All.Select(s => s.Id))}.", nameof(id));
 
     /// <summary>Starts the sites, empty.</summary>
-    /// <param name="sites">Their ids, e.g. <c>["a", "b", "c"]</c>.</param>
+    /// <param name="sites">Their ids, e.g. <c>["a", "b", "c"]</c>. One may be declared far, as in <c>"c:far"</c>.</param>
     /// <param name="configure">Configures each silo as the application does in production.</param>
     /// <param name="options">Options for all sites.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -109,7 +112,13 @@ public sealed class TestSites : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(sites);
         options ??= new TwoSitesOptions();
-        var started = new TestSites(Check([.. sites, .. later], options), options, configure);
+        string[] declared = [.. sites, .. later];
+        string[] ids = [.. declared.Select(id => id.EndsWith(Far, StringComparison.Ordinal) ? id[..^Far.Length] : id)];
+        string[] far = [.. ids.Except(declared)];
+        if (far.Length > 1) throw new ArgumentException("only one site can be far.", nameof(sites));
+        var started = new TestSites(Check(ids, options), options, configure);
+        if (far is [var one])
+            foreach (var site in started.All) site.Settings["FarSite:Site"] = one;
         try
         {
             TestSite[] first = [.. started.All.SkipLast(later.Length)];

@@ -23,6 +23,7 @@ root.Subcommands.Add(new Command("client", "Inspect and operate a running world;
 root.Subcommands.Add(DemoCommand.Create());
 root.Subcommands.Add(ChaosCommand.Create());
 root.Subcommands.Add(BackupDrillCommand.Create());
+root.Subcommands.Add(CityLossCommand.Create());
 root.Subcommands.Add(IssuerCommand.Create());
 root.Subcommands.Add(PlanCommand.Create());
 root.Subcommands.Add(StoreCommand.Create());

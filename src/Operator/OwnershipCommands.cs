@@ -83,6 +83,7 @@ internal sealed class OwnershipCommands
         new BackupCommands(_common, Access).AddTo(root);
         new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).AddTo(root);
         root.Subcommands.Add(new SpreadCommand(_common, Access).Build());
+        root.Subcommands.Add(new Far.FarCommands(_common, Access, LeaseSpan).Build());
     }
 
     private Command Show()
@@ -223,7 +224,9 @@ internal sealed class OwnershipCommands
             {
                 foreach (var site in sites) stores.Add(await ConnectAsync(parsed, site.Site, arbiter, stop).ConfigureAwait(false));
                 var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
-                var repair = new PowerLossRepair(arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System) { Without = skipped };
+                var repair = new PowerLossRepair(
+                    arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System)
+                { Without = skipped };
                 var groups = await repair.RunAsync(parsed.GetValue(by)!, parsed.GetValue(reason)!, _common.Screen(parsed).Line, stop)
                     .ConfigureAwait(false);
                 Report(_common.Screen(parsed), groups);

@@ -94,6 +94,8 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("growth", "processor, lag and memory while a world grows to a million grains", WorldLifeBenchmark.GrowthAsync),
     ("stores", "writes in a whole world on PostgreSQL over one on Redis", StoresBenchmark.RunAsync),
     ("shards", "writes in a whole world with two stores a site over one with one", StoresBenchmark.ShardsAsync),
+    ("far", "latency of strong writes, and the writing site's processor time, with a far site over two sites", ThirdSiteBenchmark.FarAsync),
+    ("third", "the same with a third site in the city", ThirdSiteBenchmark.NearAsync),
     ("spread", "time to move half of a site's data between its stores, and what callers notice", SpreadBenchmark.RunAsync),
     ("postgres-large", "writes to busy grains beside data of ten times PostgreSQL's buffers", PostgresSizeBenchmark.LargeAsync),
     ("views", "writes of a state with a SQL view against one without, and how stale the view is", ViewBenchmark.RunAsync),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Breaks each safety rule that only whole silos exercise, and expects its test to fail. Takes about 8 minutes.
+"""Breaks each safety rule that only whole silos exercise, and expects its test to fail. Takes about 10 minutes.
 
 All mutants go into one build of a clone of HEAD, each behind an environment variable. The simulations have their own mutants."""
 import argparse
@@ -27,6 +27,8 @@ class Mutant(NamedTuple):
 MUTANTS = [
     Mutant("G11-keeps-a-lost-sites-writes-to-itself", "Write_ThatReachedOneSurvivor", f"{REPLICATED}/AntiEntropy/AntiEntropyAgent.cs",
            "round > care.Round", "!MUTANT && CODE"),
+    Mutant("G2-compares-without-retired-lives", "RetiredLife_ThatOneSitesGrain", f"{REPLICATED}/AntiEntropy/AntiEntropyAgent.cs",
+           "if (repair.Comparison.Differences > 0)", "if (!MUTANT && repair.Comparison.Differences > 0)"),
     Mutant("S21-drops-the-third-store", "TakeOver_FromALostSite", f"{STRONG}/Core/Silo/SiloOwnership.Proposals.cs",
            "m.Site != lost", "!MUTANT && CODE"),
     Mutant("O5-removes-the-last-copy", "Remove_SiteHasTheOnlyCopy", f"{STRONG}/Sites/SiteList.cs",
@@ -41,6 +43,22 @@ MUTANTS = [
            "Without]", "(MUTANT ? listed.Removed : Without)]"),
     Mutant("T3-overlooks-a-removed-site-that-serves", "BoundedRead_ARemovedSiteStillServes", f"{TRAFFIC}/Sessions/SettledSites.cs",
            "clusters[other].Current is not { Gateways.Connected: > 0 }", "(MUTANT || CODE)"),
+    Mutant("S22-cuts-after-its-pause", "Cut_CallerWritesToEachGroupInTurn", f"{STRONG}/Core/Holder/GroupHolder.Cuts.cs",
+           "Committed <= pause.Place", "MUTANT || CODE"),
+    Mutant("S22-keeps-entries-after-the-cut", "Promotion_AfterAnyFaults", f"{STRONG}/Far/Following/FarStore.cs",
+           "log.Last == place", "MUTANT || CODE"),
+    Mutant("S22-forgets-a-waiting-copy", "Promotion_AfterAnyFaults", f"{STRONG}/Far/Following/FollowerTerm.cs",
+           "_groups.Select(g => g.Cut)", "_groups.Select(g => MUTANT ? g.Cut with { Copy = null } : g.Cut)"),
+    Mutant("S23-starts-without-the-far-arbiter", "Silo_StartsWhileTheFarArbiterIsAway", f"{STRONG}/Core/Far/Authority.cs",
+           "atFar is not null || cityRuns", "MUTANT || CODE"),
+    Mutant("S23-reuses-revisions", "Transaction_ReadBeforeAPromotion", f"{STRONG}/Far/Arbiters/SwitchingArbiter.cs",
+           "first == 0", "MUTANT || CODE"),
+    Mutant("S24-refills-before-the-list", "City_Returns_IsFenced", f"{STRONG}/Core/Silo/SiloOwnership.Sites.cs",
+           "!Authority.Fenced.Contains(site)", "(MUTANT || CODE)"),
+    Mutant("S25-ignores-the-bound", "Read_AllowsStaleness_IsAnswered", f"{STRONG}/Far/Following/FollowerTerm.cs",
+           "shown.Age(_parts.Time) > bound", "(!MUTANT && CODE)"),
+    Mutant("S25-ignores-the-session", "Read_AllowsStaleness_IsAnswered", f"{TRAFFIC}/Sessions/RecencyRouter.cs",
+           "is var age && age < bound", "CODE && !MUTANT"),
     Mutant("G3-forgets-the-other-site", "Store_EmptiedUnderRunningSilos", f"{REPLICATED}/Sites/SiteRegistry.cs",
            "Concat(forgotten)", "Concat(MUTANT ? [] : forgotten)"),
     Mutant("G10-trusts-a-late-write", "Write_ThatReachesTheOldStoreLate", f"{REPLICATED}/Store/GrainCommits.cs",

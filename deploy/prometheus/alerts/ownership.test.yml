@@ -20,7 +20,18 @@ tests:
       - { series: 'activeactive_strong_operations_total{site="a",instance="a-1",outcome="applied"}', values: '0+3000x60' }
       - { series: 'activeactive_strong_transactions_unfinished{site="a",instance="a-1"}', values: '2x40' }
       - { series: 'activeactive_strong_transactions_unfinished{site="b",instance="b-1"}', values: '9x8 0x32' }
+      - { series: 'activeactive_strong_far_lag_seconds{site="a",instance="a-1"}', values: '0+15x40' }
+      - { series: 'activeactive_strong_far_lag_seconds{site="b",instance="b-1"}', values: '0.5x40' }
     alert_rule_test:
+      - { eval_time: 1m, alertname: FarSiteBehind, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: FarSiteBehind
+        exp_alerts:
+          - exp_labels: { site: a, severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#farsitebehind
+              summary: 'The far site lacks the strong writes of site a of the last 120 s'
+              description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
       - eval_time: 6m
         alertname: TransactionsUnfinished
         exp_alerts:

@@ -20,6 +20,15 @@ groups:
           summary: '{{ $value | printf "%.0f" }} groups of site {{ $labels.site }} are only in its own store{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: A second failure would stop them or lose acknowledged writes. The other site's store or the site link is down. The in-sync set recovers automatically once it is back.
 
+      - alert: FarSiteBehind
+        expr: max by (site) (activeactive_strong_far_lag_seconds) > 30
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#farsitebehind
+          summary: 'The far site lacks the strong writes of site {{ $labels.site }} of the last {{ $value | printf "%.0f" }} s{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
+
       - alert: TransactionsUnfinished
         expr: sum by (site) (activeactive_strong_transactions_unfinished) > 0
         for: 5m

@@ -54,6 +54,10 @@ public sealed record GroupOwnership(
     /// </summary>
     [Id(11)]
     public string? FullState { get; init; }
+
+    /// <summary>What a far site lacks of it. Only the holder knows; else null.</summary>
+    [Id(12)]
+    internal CityLoss? Loss { get; init; }
 }
 
 /// <summary>A store that has every acknowledged write of a group, as recorded at the arbiter.</summary>

@@ -48,4 +48,8 @@ public sealed record OwnershipSnapshot(
     /// <summary>Whether groups are taken over from other sites; null when an older silo answers, which always does.</summary>
     [Id(6)]
     public TakeOverRule? TakeOvers { get; init; }
+
+    /// <summary>Null if no site is declared far.</summary>
+    [Id(7)]
+    internal FarSiteRole? Far { get; init; }
 }

@@ -7,7 +7,12 @@ namespace ActiveActive;
 /// <param name="At">When it was asked for.</param>
 /// <param name="Groups">Every group, by number; empty when none was created.</param>
 /// <param name="Unknown">Sites that did not answer, each with the reason.</param>
-public sealed record OwnershipDocument(DateTimeOffset At, IReadOnlyList<OwnershipEntry> Groups, IReadOnlyList<string> Unknown);
+public sealed record OwnershipDocument(DateTimeOffset At, IReadOnlyList<OwnershipEntry> Groups, IReadOnlyList<string> Unknown)
+{
+    /// <summary>The far site; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FarSiteReport? Far { get; init; }
+}
 
 /// <summary>One group of an <see cref="OwnershipDocument"/>.</summary>
 /// <param name="Group">Its number.</param>

@@ -12,8 +12,8 @@ namespace ActiveActive.Arbitration;
 /// to where it belongs.
 /// </summary>
 internal sealed class StrongIncomingFilter(
-    StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog)
-    : IIncomingGrainCallFilter
+    StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog,
+    FarReads? farReads = null) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
@@ -69,6 +69,7 @@ internal sealed class StrongIncomingFilter(
         if (stays) RequestContext.Remove(StrongGroups.NotForwarded);
         var isCalledBack = CallCycles.Receive();
         var call = new ArrivedCall(context, request, stays, StrongRedirects.ReceiveResent());
+        if (activation.IsRelay && farReads is not null && await farReads.TryAnswerAsync(context, request, activation.Group.Id)) return;
         var isAwaited = true;
         try
         {

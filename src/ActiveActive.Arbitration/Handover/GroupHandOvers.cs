@@ -81,9 +81,10 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
             await Task.Delay(LookEvery, engine.Clock, cancellationToken).ConfigureAwait(false);
     }
 
-    private static ConflictException Impossible(GroupId group, SiteId to) => new(
-        $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo is "
-        + "known there.");
+    private ConflictException Impossible(GroupId group, SiteId to) => new(engine.IsFar(to)
+        ? $"site {to} is a far site, which owns strong state only after 'operator far promote'."
+        : $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo "
+            + "is known there.");
 
     private async Task DeactivateAsync(
         IReadOnlyList<GroupActivations> leaving, Departure departure, DeactivationReason reason, TimeSpan limit, CancellationToken stop)

@@ -15,6 +15,9 @@ public sealed class StrongStateOptions
     /// <summary>Every site with a store, including this one.</summary>
     public IList<SiteId> Sites { get; } = [];
 
+    /// <summary>The one of them that is far; none if all are near.</summary>
+    internal SiteId FarSite { get; set; }
+
     /// <summary>The durations ownership rests on.</summary>
     public LeaseTimings Timings { get; set; } = new();
 

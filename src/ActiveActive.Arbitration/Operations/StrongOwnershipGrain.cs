@@ -15,11 +15,11 @@ internal sealed class StrongOwnershipGrain(StrongStateRuntime runtime, IArbiter 
     /// <inheritdoc/>
     public async Task<int> CreateGroupsAsync(IReadOnlyList<SiteId> preferredSites)
     {
-        if (preferredSites is not { Count: > 0 } || preferredSites.Except(runtime.Engine.Options.Sites).Any())
-            throw new InvalidRequestException(
-                nameof(preferredSites), $"name one or more of the sites {string.Join(", ", runtime.Engine.Options.Sites)}.");
+        SiteId[] near = [.. runtime.Engine.Options.Sites.Where(site => site != runtime.Engine.Options.FarSite)];
+        if (preferredSites is not { Count: > 0 } || preferredSites.Except(near).Any())
+            throw new InvalidRequestException(nameof(preferredSites), $"name one or more of the sites {string.Join(", ", near)}.");
         using var deadline = new CancellationTokenSource(CreatedWithin, runtime.Engine.Clock);
-        var stores = runtime.Engine.Options.Sites.ToDictionary(
+        var stores = near.ToDictionary(
             site => site,
             site => (Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>)((
                 groups, stop) => runtime.Engine.Stores.PrepareAsync(site, groups, stop)));

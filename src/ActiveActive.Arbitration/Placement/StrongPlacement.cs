@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Metadata;
 using Orleans.Placement;
@@ -22,6 +23,13 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
     /// <inheritdoc/>
     public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
     {
+        if (grainClass.IsDefined(typeof(FarReadsAttribute), inherit: false))
+        {
+            if (FarReads.FindProblem(grainClass) is { } problem)
+                throw new StrongStateSetupException($"{grainClass.FullName} has [FarReads], so {problem}.");
+            if (services.GetService<ISiteIdentity>()?.Site == options.Value.FarSite) properties[FarReadsAttribute.GrainProperty] = "true";
+        }
+
         if (grains.Of(grainClass).Activations != GrainActivations.Single) return;
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
         new ImmovableAttribute().Populate(services, grainClass, grainType, properties);

@@ -157,7 +157,7 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
         return true;
     }
 
-    private static List<(List<StoredCell> Cells, IReadOnlyList<RecordBatch> Batches)> Parts(ChangePage page)
+    internal static List<(List<StoredCell> Cells, IReadOnlyList<RecordBatch> Batches)> Parts(ChangePage page)
     {
         List<(List<StoredCell> Cells, IReadOnlyList<RecordBatch> Batches)> parts = [([], page.Batches)];
         foreach (var cell in page.Cells)

@@ -14,7 +14,7 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>In format 2, larger entries have room of their own, so that neither kind keeps the other out.</summary>
     private const int LargeEntryBytes = 64 << 10;
 
-    private readonly List<(long Place, CommitBody Body)> _tail = [];
+    private readonly List<(LogEntry Entry, CommitBody Body)> _tail = [];
     private readonly Dictionary<long, Pending> _pending = [];
     private readonly Dictionary<string, StrongCell> _cells = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CellLoad> _loads = new(StringComparer.Ordinal);
@@ -82,8 +82,20 @@ internal sealed class HeldGroup : IDisposable
 
     public int TailEntries => _tail.Count;
 
+    /// <summary>The committed entries after this position are in memory.</summary>
+    public long TailStart { get; private set; }
+
+    /// <summary>The term at <see cref="TailStart"/>; null until it is read from the store, or an entry is trimmed.</summary>
+    public string? TermBeforeTail { get; set; }
+
+    public FarProgress Far { get; } = new();
+
+    /// <summary>The committed watermark that the hold began with.</summary>
+    public long Found { get; private set; }
+
     public void OnRecovered(LogCopy log)
     {
+        (TailStart, Found) = (log.Base, log.Committed);
         foreach (var entry in log.Entries.Where(e => e.Sequence <= log.Committed)) Keep(entry);
     }
 
@@ -165,9 +177,24 @@ internal sealed class HeldGroup : IDisposable
     }
 
     /// <summary>What the log says of a cell.</summary>
-    public IEnumerable<(long Place, CommitBody Body)> TailOf(string cell) => _tail.Where(e => e.Body.Cell == cell);
+    public IEnumerable<(long Place, CommitBody Body)> TailOf(string cell) =>
+        _tail.Where(e => e.Body.Cell == cell).Select(e => (e.Entry.Sequence, e.Body));
 
-    public IEnumerable<CommitBody> TailAfter(long place) => _tail.Where(e => e.Place > place).Select(e => e.Body);
+    public IEnumerable<CommitBody> TailAfter(long place) => _tail.Where(e => e.Entry.Sequence > place).Select(e => e.Body);
+
+    /// <summary>The committed entries after a position, up to another.</summary>
+    /// <returns>Null if they are no longer in memory, or this history has another term at that position.</returns>
+    public IEnumerable<LogEntry>? EntriesAfter(long place, string term, long upTo)
+    {
+        var index = place - TailStart;
+        if (index < 0 || index > _tail.Count) return null;
+        var own = index == 0 ? TermBeforeTail : TermOf(_tail[(int)index - 1]);
+        return place == 0 || (term.Length > 0 && term == own)
+            ? _tail.Skip((int)index).Select(e => e.Entry).TakeWhile(entry => entry.Sequence <= upTo) : null;
+    }
+
+    /// <summary>Completes once a submitted position is committed, and fails if the hold ends first.</summary>
+    public Task WhenCommitted(long place) => _pending.TryGetValue(place, out var pending) ? pending.Done.Task : Task.CompletedTask;
 
     public StrongCell? FindCell(string name) => _cells.GetValueOrDefault(name);
 
@@ -185,7 +212,7 @@ internal sealed class HeldGroup : IDisposable
         if (Holder.Phase is not (HolderPhase.Serving or HolderPhase.Draining)) return;
         // An install must catch up with the cells, and each trim would give it the busy ones to send again.
         _lag.Advance(Holder.Committed, now, Holder.IsInstalling ? TimeSpan.MaxValue : 2 * options.TrimEvery);
-        var trimmable = Math.Min(Holder.Trimmable, _lag.Released);
+        var trimmable = Math.Min(Math.Min(Holder.Trimmable, _lag.Released), Far.Trimmable(Holder.Committed, _tailBytes, now));
         foreach (var member in Holder.Required)
         {
             if (!_trims.TryGetValue(member.Site, out var trim)) _trims.Add(member.Site, trim = new());
@@ -205,12 +232,15 @@ internal sealed class HeldGroup : IDisposable
         if (upTo - trim.Base >= GroupLog.MaxTrim) trim.SentAt = MonotonicTime.Never;
         trim.Base = upTo;
         if (site != ownSite) return;
-        var count = _tail.FindIndex(e => e.Place > upTo);
+        var count = _tail.FindIndex(e => e.Entry.Sequence > upTo);
         if (count < 0) count = _tail.Count;
         _tailBytes -= _tail.Take(count).Sum(e => (long)SizeOf(e.Body));
         foreach (var (_, body) in _tail.Take(count)) Results.OnTrimmed(body);
+        if (count > 0) (TailStart, TermBeforeTail) = (_tail[count - 1].Entry.Sequence, TermOf(_tail[count - 1]));
         _tail.RemoveRange(0, count);
     }
+
+    private static string TermOf((LogEntry Entry, CommitBody Body) kept) => kept.Body.Term ?? Lineage.TermOf(kept.Entry.Epoch);
 
     private static int SizeOf(CommitBody body) =>
         body.State.Length + body.Records.Sum(static record => StoredRecord.KeyBytes + record.Value.Length);
@@ -218,7 +248,7 @@ internal sealed class HeldGroup : IDisposable
     private void Keep(LogEntry entry)
     {
         var body = CommitBody.Decode(entry.Body);
-        _tail.Add((entry.Sequence, body));
+        _tail.Add((entry, body));
         var bytes = SizeOf(body);
         _tailBytes += bytes;
         _lag.OnCommitted(bytes);

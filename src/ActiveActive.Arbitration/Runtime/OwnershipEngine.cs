@@ -89,6 +89,12 @@ internal sealed partial class OwnershipEngine : IDisposable
         }
     }
 
+    /// <summary>Whether a site follows the others now.</summary>
+    public bool IsFar(SiteId site)
+    {
+        lock (_gate) return _ownership.IsFar(site);
+    }
+
     /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
     public bool Serves(HeldGroup held) => held.IsServing && Now.SinceStart.Ticks < Volatile.Read(ref _deadlineTicks);
 
@@ -353,7 +359,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     private SiloOwnership CreateOwnership() =>
         new(new SiloIncarnation(Site, Silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
             [.. Options.Sites], Options.Timings)
-        { AsksToRebalance = true, TakesFormatTwo = Format.IsAllowed };
+        { AsksToRebalance = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
     private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);

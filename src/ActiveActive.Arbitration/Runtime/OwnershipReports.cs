@@ -41,6 +41,12 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         meter.CreateObservableGauge(
             "activeactive.strong.lease.remaining", () => Math.Max(0, engine.LeaseRemaining.TotalSeconds), "s",
             "How long this silo may serve without another renewal.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.far.lost", () => ObserveLoss(all => all.Sum(loss => loss.Writes)), "{entry}",
+            "Committed entries of this silo's groups that the far site is not known to have.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.far.lag", () => ObserveLoss(all => all.Select(loss => loss.Age.TotalSeconds).DefaultIfEmpty().Max()), "s",
+            "How old the writes may be that the far site lacks of this silo's groups.");
     }
 
     /// <summary>Everything recorded, as known here.</summary>
@@ -54,6 +60,8 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             {
                 LiveSites = engine.Machine.SitesWithSilos(now), KnownSites = engine.Machine.SitesWithSilos(),
                 TakeOvers = engine.Machine.TakeOvers,
+                Far = engine.Options.FarSite is { IsNone: false } far
+                    ? new(far, IsPromoted: !engine.Machine.IsFar(far), [.. engine.Machine.Authority.Fenced]) : null,
             };
         }
     }
@@ -88,7 +96,18 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             engine.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null)
         {
             FullState = engine.Held.GetValueOrDefault(group)?.OutOfRoom is var (cell, at) && now - at < OutOfRoomFor ? cell : null,
+            Loss = serves && engine.Machine.HasFarSite && engine.Held.TryGetValue(group, out var held) ? LossOf(held, now) : null,
         };
+    }
+
+    private static CityLoss LossOf(HeldGroup held, MonotonicTime now) => held.Far.Loss(held.Holder.Committed, held.Found, held.Since, now);
+
+    /// <summary>One measurement over the groups that are served here; none without a far site.</summary>
+    private Measurement<double>[] ObserveLoss(Func<CityLoss[], double> figure)
+    {
+        lock (engine.Gate)
+            return engine.Machine.HasFarSite
+                ? [new(figure([.. engine.Held.Values.Where(g => g.IsServing).Select(g => LossOf(g, engine.Now))]))] : [];
     }
 
     /// <summary>A state has refused an operation because it remembers too many results.</summary>

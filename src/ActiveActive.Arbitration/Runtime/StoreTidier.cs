@@ -26,8 +26,9 @@ internal sealed partial class StoreTidier(OwnershipEngine engine, SiteId site, I
         {
             if (!held.IsServing || held.Holder.Required.FirstOrDefault(member => member.Site == site) is not { } member) continue;
             // A copy starts over if a deletion is forgotten that it still needs.
-            var graves = held.Holder.IsCopyAdvancing ? int.MaxValue : engine.Options.MaxKeptDeletions;
-            var tidy = new TidyCells(expired, held.TrimmedEverywhere(engine.Machine.Members.Append(engine.Site)), graves);
+            var graves = held.Holder.IsCopyAdvancing || held.Far.IsCopying(now) ? int.MaxValue : engine.Options.MaxKeptDeletions;
+            var everywhere = held.TrimmedEverywhere(engine.Machine.Members.Append(engine.Site));
+            var tidy = new TidyCells(expired, engine.Machine.HasFarSite ? Math.Min(everywhere, held.Far.Kept) : everywhere, graves);
             visits[held] = _visits.TryGetValue(held, out var last) && !IsDue(held, last, tidy, now) ? last : new(now, tidy);
             if (visits[held].At == now) due.Enqueue((held, held.Source with { Incarnation = member.StoreIncarnation }, tidy));
             held.Results.Expire(expired);

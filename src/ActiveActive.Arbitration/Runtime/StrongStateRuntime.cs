@@ -62,7 +62,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), time))];
         Activations = groups.ToFrozenDictionary(group => group.Id);
         HandOvers = new(Engine, groups, logger);
-        _admission = new(Engine, logger);
+        _admission = new(Engine, _arbiter, logger);
     }
 
     public OwnershipEngine Engine { get; }
@@ -141,6 +141,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         try
         {
             await _admission.ProbeAsync(store, cancellationToken).ConfigureAwait(false);
+            await _admission.CheckFormerFollowerAsync(store, cancellationToken).ConfigureAwait(false);
         }
         catch (StrongStoreRefusedException)
         {

@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.Logging;
 
@@ -8,10 +10,12 @@ namespace ActiveActive.Arbitration;
 /// Keeps a silo from starting whose settings do not fit the sites that run. While the arbiter is away nothing is checked: replicated state
 /// works without it.
 /// </summary>
-internal sealed partial class SiteAdmission(OwnershipEngine engine, ILogger logger)
+internal sealed partial class SiteAdmission(OwnershipEngine engine, IArbiter arbiter, ILogger logger)
 {
     /// <summary>A silo whose store was emptied renews for a moment longer, and then marks that store.</summary>
     private const int Looks = 3;
+
+    private bool _hasFollowed;
 
     /// <exception cref="StrongStateSetupException">This silo lacks a site that is in use, or others lack this one.</exception>
     public async Task CheckSitesAsync(CancellationToken cancellationToken)
@@ -19,7 +23,11 @@ internal sealed partial class SiteAdmission(OwnershipEngine engine, ILogger logg
         try
         {
             var listed = await engine.Sites.ListAsync(cancellationToken).ConfigureAwait(false);
+            if (engine.Options.FarSite.IsNone && listed.Authority is { IsCopy: true, State: not AuthorityState.City } replaced)
+                throw new StrongStateSetupException(
+                    $"site {replaced.Site} was promoted, and its arbiter decides now: set FarSite:Site and FarSite:Endpoints.");
             engine.Sites.OnListed(listed.Sites);
+            _hasFollowed = listed.Followers.Contains(engine.Site);
             if (listed.FindUnknown(engine.Options.Sites) is { } unknown)
                 throw new StrongStateSetupException(
                     $"site {unknown} has a copy of strong state, and this silo does not know it: set SiteLink:Peers:{unknown} and "
@@ -46,6 +54,25 @@ internal sealed partial class SiteAdmission(OwnershipEngine engine, ILogger logg
         if (DurableStrongStore.Behind(store)?.Admission is { Number: 0 } admission
             && await ProbeIfMarkedAsync(store, admission, cancellationToken).ConfigureAwait(false)) return;
         await store.ProbeAsync(engine.Silo, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Lets a site that was far be near, once its store is empty. Otherwise a follower's fences would depose every holder.
+    /// </summary>
+    /// <exception cref="StrongStateSetupException">It still has the store that followed.</exception>
+    /// <exception cref="ActiveActiveException">The store or the arbiter did not answer.</exception>
+    public async Task CheckFormerFollowerAsync(IStrongStore store, CancellationToken cancellationToken)
+    {
+        if (engine.Options.FarSite == engine.Site || !_hasFollowed) return;
+        var mark = (await arbiter.ReadAsync([OwnershipKeys.Follower(engine.Site)], cancellationToken).ConfigureAwait(false))
+            .RequireEntries()[0];
+        var life = await store.ProbeAsync(engine.Silo, cancellationToken).ConfigureAwait(false);
+        if (!mark.Exists || StoreNumbers.Of(life) != 0) return;
+        if (Encoding.UTF8.GetString(mark.Value.Span) == life)
+            throw new StrongStateSetupException(
+                $"the store of site {engine.Site} is that of a far site: set FarSite:Site={engine.Site}, or empty the store to make the "
+                + "site a near one.");
+        await arbiter.CommitAsync(ArbiterTransaction.Empty.Delete(mark.Key, mark.Revision), cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>False if it lacks the mark, and no silo of the site runs.</returns>

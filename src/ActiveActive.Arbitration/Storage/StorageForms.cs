@@ -13,9 +13,9 @@ namespace ActiveActive.Arbitration;
 internal sealed class StorageForms(IServiceProvider services, IGrainStorageSerializer? serializer) : IStrongStateCodec
 {
     public const byte Format = 2;
+    public const byte OrleansJson = 1;
 
     private const byte Nothing = 0;
-    private const byte OrleansJson = 1;
     private const byte OrleansBinary = 2;
     private const byte OwnSerializer = 3;
 

@@ -257,4 +257,7 @@ internal enum StoreCallKind : byte
 
     /// <summary>A request of a holder to a group's cells.</summary>
     ChangeCells = 5,
+
+    /// <summary>A request of the far site, to a handler of its own.</summary>
+    Feed = 6,
 }

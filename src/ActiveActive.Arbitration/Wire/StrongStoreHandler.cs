@@ -6,7 +6,7 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Executes a remote holder's requests on this site's store. The store alone enforces the fence (S3).</summary>
-internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
+internal sealed class StrongStoreHandler(IStrongStore store, FarSiteRuntime? far = null) : ISiteLinkHandler
 {
     /// <summary>Name on the site link.</summary>
     public const string Name = "strong.store";
@@ -14,6 +14,8 @@ internal sealed class StrongStoreHandler(IStrongStore store) : ISiteLinkHandler
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
+        // A holder with outdated settings would overwrite the consistent cut (S22).
+        if (far is { IsFollowing: true }) throw new SiteUnavailableException("this is a far site: its store takes no holder's requests.");
         // The payload dies with the call, and a store's client may still be sending it after a cancelled call has ended.
         var payload = request.Payload.ToArray();
         try

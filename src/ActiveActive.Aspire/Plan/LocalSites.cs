@@ -8,6 +8,9 @@ internal static partial class LocalSites
     /// <summary>The arbiter's member that belongs to no site.</summary>
     public const string Witness = "w";
 
+    /// <summary>Behind a site's name, declares it far.</summary>
+    public const string Far = ":far";
+
     private const int Most = 8;
     private const int Members = 3;
 
@@ -21,8 +24,8 @@ internal static partial class LocalSites
     /// <summary>What is wrong with a list of sites; null if nothing is.</summary>
     public static string? FindProblem(IReadOnlyList<string> sites)
     {
-        if (sites.FirstOrDefault(site => site.EndsWith(":far", StringComparison.Ordinal)) is { } far)
-            return $"'{far}': there are no far sites. Every site is in the in-sync set, so strong writes wait for the farthest.";
+        if (sites.FirstOrDefault(site => site.EndsWith(Far, StringComparison.Ordinal)) is { } far)
+            return $"'{far}': an app host has no far site. Use the launcher's --sites for one.";
         // A hyphen would make link:a-b and the silo a-1 ambiguous.
         if (sites.FirstOrDefault(site => !Name().IsMatch(site) || site == Witness) is { } wrong)
             return $"'{wrong}' cannot name a site here: use 1 to 12 of a-z and 0-9, beginning with a letter. "

@@ -21,12 +21,13 @@ internal static class MissingParts
                 return $"site {site.Site} has {partitions} partitions to receive";
         }
 
-        var sites = Math.Max(world.Sites.Count, 1);
+        var sites = Math.Max(world.Sites.Count - (ownership.Far is { IsPromoted: false } ? 1 : 0), 1);
         if (ownership.Groups.Count == 0) return "no groups of strong state are known";
-        return ownership.Groups.FirstOrDefault(g => !g.IsLive || g.InSync.Count < sites) is { } group
-            ? $"group {group.Group} of strong state "
-                + $"{(group.IsLive ? $"is in the store of {string.Join(", ", group.InSync)} only" : "has no live owner")}"
-            : null;
+        if (ownership.Groups.FirstOrDefault(g => !g.IsLive || g.InSync.Count < sites) is { } group)
+            return $"group {group.Group} of strong state "
+                + $"{(group.IsLive ? $"is in the store of {string.Join(", ", group.InSync)} only" : "has no live owner")}";
+        return ownership.Far is { IsPromoted: false } far && far is not { Trouble: null, BehindMs: not null }
+            ? $"the far site {far.Site} does not follow yet: {far.Trouble}" : null;
     }
 
     /// <summary>Whether a known process is missing; one that was never reported does not count.</summary>

@@ -70,8 +70,19 @@ function lossCard() {
     const { writes, notes, tone } = lossOf(site);
     return h('li', null, h('strong', null, siteTitle(site)), pill(writes, tone), muted(notes.join('; ')));
   };
-  return [heading('loss', 'What would be lost if a site died now'), h('ul', { class: 'list' }, siteIds().map(row)),
+  return [heading('loss', 'What would be lost if a site died now'), h('ul', { class: 'list' }, siteIds().map(row), cityRow()),
     !state.replication && notKnown('replication')];
+}
+
+// With a far site: the strong writes that only the city has. Its replicated ones are in the rows of its sites.
+function cityRow() {
+  const far = state.ownership?.far;
+  if (!far) return false;
+  if (far.isPromoted) return h('li', null, h('strong', null, 'The city'), pill(`${siteName(far.site)} is promoted`, 'warn'));
+  const writes = `${far.isComplete ? 'at most' : 'at least'} ${plural(far.lostWrites, 'strong write')}`;
+  const [standing, tone] = farStanding(far);
+  return h('li', null, h('strong', null, 'The whole city'), pill(writes, far.isComplete ? tone : 'warn'),
+    muted([`${siteName(far.site)}: ${standing}`, far.trouble].filter(Boolean).join('; ')));
 }
 
 // One line for the top of the page, which a screen reader says when it changes: so it has no figures that move.

@@ -2,10 +2,13 @@
 const guestsOf = site => groupsOf(site).filter(g => g.preferredSite && g.preferredSite !== site);
 const groupsAway = () => siteIds().flatMap(guestsOf);
 const groupsElsewhere = site => allGroups().filter(g => !g.isLive || g.owner !== site);
+const isFar = site => state.ownership?.far?.site === site && !state.ownership.far.isPromoted;
 const HAND_OVER = 'Calls to a group wait for a moment while it is handed over. No write fails, and none is lost.';
 
 function ownershipRow(site) {
-  const own = groupsOf(site), guests = guestsOf(site), alone = own.filter(g => g.inSync.length < siteIds().length);
+  if (isFar(site) && groupsOf(site).length === 0)
+    return [siteTitle(site), 'none', '—', '—', pill(...farStanding(state.ownership.far)), ''];
+  const own = groupsOf(site), guests = guestsOf(site), alone = own.filter(g => g.inSync.length < siteIds().filter(s => !isFar(s)).length);
   const missing = groupsElsewhere(site).filter(g => g.preferredSite === site);
   const leases = own.map(g => g.leaseRemainingMs).filter(lease => !isNothing(lease));
   const notes = [
@@ -18,6 +21,12 @@ function ownershipRow(site) {
     leases.length > 0 ? duration(Math.min(...leases)) : '—', notes.length > 0 ? notes : pill('at home, in every store', 'up'),
     actButton('Move all here', 'move', { site },
       { kind: 'small', label: `Move all here: ${siteName(site)}`, off: groupsElsewhere(site).length === 0 && 'It owns them all' })];
+}
+
+// How old the far site's consistent copy is, and its tone.
+function farStanding({ behindMs }) {
+  if (isNothing(behindMs)) return ['far site, no copy known', 'warn'];
+  return [`far site, ${duration(behindMs)} behind`, behindMs > 10000 ? 'warn' : 'up'];
 }
 
 function ownershipCard() {

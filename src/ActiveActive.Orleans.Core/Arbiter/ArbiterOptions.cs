@@ -88,7 +88,7 @@ internal static class ArbiterOptionsValidator
         if (!problems.Require(kinds.Contains(options.Kind), "Arbiter:Kind", options.Kind,
                 $"one of {string.Join(", ", kinds)}; or unset for a silo without an arbiter."))
             return;
-        ValidateEndpoints(options, problems);
+        ValidateEndpoints("Arbiter:Endpoints", options.Endpoints, problems);
         SiloSettings.ValidateDuration(
             "Arbiter:RequestTimeout", options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10), problems);
         problems.Require(
@@ -100,17 +100,16 @@ internal static class ArbiterOptionsValidator
         else ValidateEtcd(options, problems);
     }
 
-    private static void ValidateEndpoints(ArbiterOptions options, ConfigurationProblems problems)
+    public static void ValidateEndpoints(string key, IList<string> endpoints, ConfigurationProblems problems)
     {
         const string Example = "Example: http://arbiter-w:2379";
         problems.Require(
-            options.Endpoints.Count is > 0 and <= MaxMembers, "Arbiter:Endpoints",
-            options.Endpoints.Count == 0 ? null : $"{options.Endpoints.Count} addresses",
+            endpoints.Count is > 0 and <= MaxMembers, key, endpoints.Count == 0 ? null : $"{endpoints.Count} addresses",
             $"list every member, 1 to {MaxMembers}. {Example}");
-        foreach (var (index, endpoint) in options.Endpoints.Index())
+        foreach (var (index, endpoint) in endpoints.Index())
             problems.Require(
                 Uri.TryCreate(endpoint, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.PathAndQuery == "/",
-                $"Arbiter:Endpoints:{index}", endpoint, $"an http or https address without a path. {Example}");
+                $"{key}:{index}", endpoint, $"an http or https address without a path. {Example}");
     }
 
     private static void ValidateEmbedded(ArbiterOptions options, ConfigurationProblems problems)

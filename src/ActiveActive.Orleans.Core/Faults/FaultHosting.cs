@@ -61,6 +61,10 @@ public sealed class FaultOptions
     /// <summary>Whether faults may be injected on command. Enable it only for drills.</summary>
     [Description("enables fault injection")]
     public bool Enabled { get; set; }
+
+    /// <summary>Delays everything on this silo's site link, in each direction, as distance would.</summary>
+    [Description("delays this silo's site link in each direction, to try a far site on one machine")]
+    public TimeSpan LinkDelay { get; set; }
 }
 
 /// <summary>Answer of <c>/faults/connections</c>.</summary>

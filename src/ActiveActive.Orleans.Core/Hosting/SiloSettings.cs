@@ -32,6 +32,9 @@ public sealed record SiloSettings(
     /// <summary>Section <c>Sharing</c>.</summary>
     internal SharingOptions Sharing { get; init; } = new();
 
+    /// <summary>Section <c>FarSite</c>.</summary>
+    internal FarSiteSection FarSite { get; init; } = new();
+
     /// <summary>The other sites, as section <c>SiteLink</c> names them.</summary>
     public IReadOnlyCollection<SiteId> Peers { get; init; } = [];
 
@@ -66,6 +69,7 @@ public sealed record SiloSettings(
         .. OptionsSection.Describe<ShardOptions>("Store:Shards:{n}"),
         .. OptionsSection.Describe<ArbiterOptions>("Arbiter"),
         .. OptionsSection.Describe<StrongSection>("Strong"),
+        .. OptionsSection.Describe<FarSiteSection>("FarSite"),
         .. OptionsSection.Describe<ReplicationSection>("Replication"),
         new OptionHelp("Replication:Hubs:{site}:BootstrapServers", "", "host:port of the site's Kafka, for each site; or"),
         new OptionHelp("Replication:Hubs:{site}:ConnectionString", "", "connection string of the site's Event Hubs namespace; or"),
@@ -117,6 +121,7 @@ public sealed record SiloSettings(
         var store = OptionsSection.Bind<StoreOptions>(configuration, "Store", problems);
         var arbiter = OptionsSection.Bind<ArbiterOptions>(configuration, "Arbiter", problems);
         var strong = OptionsSection.Bind<StrongSection>(configuration, "Strong", problems);
+        var far = OptionsSection.Bind<FarSiteSection>(configuration, "FarSite", problems);
         var replication = OptionsSection.Bind<ReplicationSection>(configuration, "Replication", problems);
         var streams = OptionsSection.Bind<StreamsSection>(configuration, "Streams", problems);
         var sharing = OptionsSection.BindIfOurs<SharingOptions>(configuration, "Sharing", problems);
@@ -148,14 +153,19 @@ public sealed record SiloSettings(
                 $"the part after 'SiteLink:Peers:' is a site id: {SiteRule}");
         problems.Require(!faults.Enabled || silo.OperationsKeyFile.Length > 0, "Silo:OperationsKeyFile", silo.OperationsKeyFile,
             "Faults:Enabled is true, and injecting faults requires a key: specify a file; it is created if missing.");
+        ValidateDuration("Faults:LinkDelay", faults.LinkDelay, TimeSpan.Zero, SiteLinkFault.MaxDelay, problems);
+        problems.Require(faults.Enabled || faults.LinkDelay == default, "Faults:LinkDelay", faults.LinkDelay, "needs Faults:Enabled.");
         problems.ThrowIfAny();
         var settings = new SiloSettings(silo, membership, store, arbiter, strong, replication, faults, site, address!, url!)
         {
             Streams = streams,
             Sharing = sharing,
+            FarSite = far,
             Peers = memory?.Others ?? [.. link.Peers.Keys.Select(SiteId.Parse)],
             Memory = memory,
         };
+        far.Validate(settings, problems);
+        problems.ThrowIfAny();
         var security = SiloSecurity.Read(settings, tls, problems);
         problems.ThrowIfAny();
         return settings with { Security = security };

@@ -31,7 +31,7 @@ internal static class SiloSetup
         services.AddSingleton(settings);
         services.AddSingleton<ISiteIdentity>(new SiteIdentity(settings.Site));
         services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
-        services.AddArbiter(settings.Arbiter, settings.Memory);
+        services.AddArbiter(settings.Arbiter, settings.Memory, settings.FarSite);
         QuietLogs.AddTo(services);
         VisibleLogs.AddTo(services);
         services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
@@ -92,7 +92,7 @@ internal static class SiloSetup
         {
             (link.Site, link.Name) = (settings.Silo.Site, settings.Silo.Name);
             link.ServiceId = ReplicatedKeys.Qualify(settings.Silo.ServiceId, settings.Replication.Partitions);
-            link.FaultsEnabled = settings.Faults.Enabled;
+            (link.FaultsEnabled, link.Distance) = (settings.Faults.Enabled, settings.Faults.LinkDelay);
             // If all silos of this site stop, a peer finds no other and stays until disconnected. Leave time for the rest of shutdown.
             if (string.IsNullOrWhiteSpace(section[nameof(link.DrainTimeout)])) link.DrainTimeout = settings.Silo.ShutdownTimeout / 5;
         });

@@ -39,6 +39,9 @@ internal sealed class InMemoryWorld : IAsyncDisposable
 
     public VolatileArbiter Arbiter { get; } = new();
 
+    /// <summary>That of a far site, if the settings declare one.</summary>
+    public VolatileArbiter FarArbiter { get; } = new();
+
     public ReservedPorts Ports { get; } = new();
 
     /// <summary>The keys that sign events.</summary>
@@ -49,7 +52,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <param name="cancellationToken">Cancels it.</param>
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
     {
-        var known = settings.Peers.Prepend(settings.Site).Select(site => Sites[site]);
+        var known = settings.Peers.Prepend(settings.Site).Where(site => site.Value != settings.FarSite.Site).Select(site => Sites[site]);
         var stores = known.ToDictionary(site => site.Id, site => DurableStrongStore.Open(
             site.ReachStore(settings.Store.CommandTimeout), settings.Silo.ServiceId, site.Id, settings.Strong.Groups, Arbiter,
             NullLogger.Instance));
@@ -59,7 +62,7 @@ internal sealed class InMemoryWorld : IAsyncDisposable
                 Arbiter,
                 stores.ToDictionary(
                     store => store.Key, store => (Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>)store.Value.PrepareAsync),
-                [Sites.Keys.First()]).RunAsync(settings.Strong.Groups, cancellationToken);
+                [Sites.Keys.First(stores.ContainsKey)]).RunAsync(settings.Strong.Groups, cancellationToken);
         }
         finally
         {

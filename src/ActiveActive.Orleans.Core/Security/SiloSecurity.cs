@@ -35,6 +35,7 @@ internal sealed record SiloSecurity(
         }
 
         foreach (var (index, endpoint) in arbiter.Endpoints.Index()) rule.Check($"Arbiter:Endpoints:{index}", endpoint);
+        foreach (var (index, endpoint) in settings.FarSite.Endpoints.Index()) rule.Check($"FarSite:Endpoints:{index}", endpoint);
         if (settings.Replication.Enabled)
             foreach (var (site, hub) in settings.Replication.Hubs) Check(rule, $"Replication:Hubs:{site}", hub);
         return new SiloSecurity(tls.Own, Open(arbiter, problems), problems.Warnings);

@@ -12,6 +12,7 @@ internal static class StrongHosting
         if (settings.Arbiter.Kind.Length == 0)
             return silo.RefuseStrongState("this silo has no arbiter, so nobody owns strong state here: set Arbiter:Kind.");
         var section = settings.Strong;
+        settings.FarSite.AddTo(silo);
         return silo.UseStrongState(options =>
         {
             options.Groups = section.Groups;

@@ -29,7 +29,10 @@ internal sealed class FaultGate : IDisposable
     public bool IsCut => _state.Cut;
 
     /// <summary>The delay for a message that arrives now.</summary>
-    public TimeSpan Delay => _state.Delay;
+    public TimeSpan Delay => _state.Delay + Distance;
+
+    /// <summary>A delay that is there without a fault, too.</summary>
+    public TimeSpan Distance { get; init; }
 
     /// <summary>The active fault and its remaining time; null if there is none.</summary>
     public SiteLinkFault? Active

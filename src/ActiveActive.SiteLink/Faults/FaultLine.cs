@@ -19,7 +19,7 @@ internal sealed class FaultLine<T>(FaultGate gate, TimeProvider time, Func<T, Va
     {
         get
         {
-            lock (_lock) return !_pumping && !gate.IsFaulty;
+            lock (_lock) return !_pumping && !gate.IsFaulty && gate.Distance == TimeSpan.Zero;
         }
     }
 

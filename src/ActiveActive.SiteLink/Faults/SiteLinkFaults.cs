@@ -16,8 +16,8 @@ internal sealed partial class SiteLinkFaults : ISiteLinkFaults, IDisposable
         (_log, _diagnostics) = (log, diagnostics);
         IsEnabled = options.Value.FaultsEnabled;
         foreach (var peer in options.Value.Peers.Keys.Select(SiteId.Parse))
-            _gates[peer] = (new FaultGate(peer, SiteLinkDirection.Outgoing, time, Expired),
-                new FaultGate(peer, SiteLinkDirection.Incoming, time, Expired));
+            _gates[peer] = (new FaultGate(peer, SiteLinkDirection.Outgoing, time, Expired) { Distance = options.Value.Distance },
+                new FaultGate(peer, SiteLinkDirection.Incoming, time, Expired) { Distance = options.Value.Distance });
     }
 
     /// <inheritdoc/>

@@ -38,6 +38,9 @@ public sealed class SiteLinkOptions
     /// <summary>Whether <see cref="ISiteLinkFaults"/> may be used. Default false. Set by the host from <c>Faults:Enabled</c>.</summary>
     public bool FaultsEnabled { get; set; }
 
+    /// <summary>A lasting delay in each direction. Set by the host from <c>Faults:LinkDelay</c>.</summary>
+    internal TimeSpan Distance { get; set; }
+
     /// <summary>Maximum payload in bytes: 1 KiB to 64 MiB, default 16 MiB. The lower of both ends applies.</summary>
     /// <remarks>Nothing is allocated by it. A payload is one message, which must cross within <see cref="KeepAliveTimeout"/>.</remarks>
     public int MaxPayloadBytes { get; set; } = 16 << 20;

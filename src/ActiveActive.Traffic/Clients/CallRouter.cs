@@ -31,14 +31,16 @@ internal sealed class CallRouter(
     /// <summary>
     /// Routes and makes a call. <paramref name="session"/> is the index of the site that <see cref="RecencyRouter"/> chose for it, or -1.
     /// </summary>
-    /// <remarks>Retries are in a method of their own: every local that lives across the await here is copied for every call.</remarks>
+    /// <remarks>With <paramref name="ignoresOwner"/>, a call to strong state is routed as any other. Retries are in a method of
+    /// their own: every local that lives across the await here is copied for every call.</remarks>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<T?> InvokeAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session)
+    public async ValueTask<T?> InvokeAsync<T>(
+        GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session, bool ignoresOwner = false)
     {
         var started = time.GetTimestamp();
         _budget.Call(started / time.TimestampFrequency);
         var shape = _shapes.Of(request);
-        var group = _owners.GroupOf(reference.GrainId, _clusters);
+        var group = ignoresOwner ? OwnerDirectory.NoGroup : _owners.GroupOf(reference.GrainId, _clusters);
         var isWrite = (methodOptions & InvokeMethodOptions.ReadOnly) == 0;
         var candidates = Candidates(reference, group, RouteScope.Current?.Wish ?? default, isWrite, session);
         var attempt = Begin(candidates[0], methodOptions);

@@ -27,6 +27,11 @@ internal sealed class OwnerDirectory
         return groups == 0 ? NoGroup : StrongGroups.Of(grain, groups).Value;
     }
 
+    /// <summary>Whether a cluster is that of a far site, and may answer reads of a grain from its copy.</summary>
+    public static bool ReadsFar(GrainId grain, ClusterConnection cluster) => cluster.Current is { } connected
+        && connected.Client.ServiceProvider.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type)
+        && type.Properties.ContainsKey(FarReadsAttribute.GrainProperty);
+
     /// <summary>Index of the site that owns a group, as far as is known; otherwise -1.</summary>
     public int SiteOf(int group) => group != NoGroup && _owners.TryGetValue(group, out var owner) ? owner.Site : -1;
 

@@ -75,8 +75,8 @@ public readonly record struct RouteWish
     public bool Idempotent { get; init; }
 
     /// <summary>
-    /// A read of replicated state includes every write that any site acknowledged longer ago than this, or it fails. Strong state is never
-    /// stale. Null: no bound.
+    /// A read of replicated state includes every write that any site acknowledged longer ago than this, or it fails. Strong state is stale
+    /// only in a far site, within this bound, for grains with <see cref="FarReadsAttribute"/>. Null: no bound.
     /// </summary>
     /// <remarks>Covers only this client's sites, so add all of them.</remarks>
     public TimeSpan? MaxStaleness { get; init; }

@@ -120,7 +120,7 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         var outer = RouteScope.Current!;
         var began = outer.Wish.AskedAt > 0 ? outer.Wish.AskedAt : time.GetTimestamp();
         if (router.IsStrong(reference))
-            return await router.InvokeAsync<T>(reference, request, methodOptions, session).ConfigureAwait(false);
+            return await ReadStrongAsync<T>(reference, request, methodOptions, outer.Wish).ConfigureAwait(false);
         var (wish, bound) = (outer.Wish, outer.Wish.MaxStaleness!.Value);
         if (bound < TimeSpan.Zero) throw new InvalidRequestException("MaxStaleness", "MaxStaleness must not be negative.");
         var next = router.FirstSite(reference, wish, isWrite: false, session);
@@ -155,6 +155,33 @@ internal sealed class RecencyRouter(CallRouter router, TrafficState state, IRead
         {
             outer.Record(scope.Site, scope.Reason, scope.Attempts);
         }
+    }
+
+    /// <summary>Leaves a read that would begin in a far site to that site, which answers from its copy or forwards it (S25).</summary>
+    private async ValueTask<T?> ReadStrongAsync<T>(
+        GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, RouteWish wish)
+    {
+        var bound = wish.MaxStaleness!.Value;
+        // The copy must also have the session's writes (T3).
+        foreach (var write in ((wish.IgnoresSession ? null : SessionScope.Current?.Marks) ?? SessionMarks.None).Writes)
+            if (time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(write.Time) - SessionScope.ClockMargin is var age && age < bound)
+                bound = age;
+        if (bound > TimeSpan.Zero
+            && OwnerDirectory.ReadsFar(reference.GrainId, clusters[router.FirstSite(reference, wish, isWrite: false, session: -1)]))
+        {
+            RequestContext.Set(FarReadsAttribute.Bound, bound);
+            try
+            {
+                return await router.InvokeAsync<T>(reference, request, methodOptions, session: -1, ignoresOwner: true)
+                    .ConfigureAwait(false);
+            }
+            catch (NotOwnerException)
+            {
+                RequestContext.Remove(FarReadsAttribute.Bound);
+            }
+        }
+
+        return await router.InvokeAsync<T>(reference, request, methodOptions, session: -1).ConfigureAwait(false);
     }
 
     private SiteUnavailableException TooOld(int site, TimeSpan age, TimeSpan bound) => new(

@@ -39,6 +39,7 @@ public static class ClientProgram
         root.Subcommands.Add(ConflictCommands.Create(common));
         root.Subcommands.Add(SitesCommands.Create(common));
         root.Subcommands.Add(OwnershipCommands.Create(common));
+        root.Subcommands.Add(FarCommands.Create(common));
         root.Subcommands.Add(OutboxCommands.Create(common));
         root.Subcommands.Add(TrafficCommands.Create(common));
         root.Subcommands.Add(FailoverCommands.Create(common));

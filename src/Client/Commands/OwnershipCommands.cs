@@ -80,6 +80,7 @@ internal static class OwnershipCommands
             console.WriteLine(string.Create(CultureInfo.InvariantCulture,
                 $"the last forced take-over was of group {last.Group} at epoch {forced.ExpectedEpoch}, by {forced.By} at {forced.At:u}: "
                 + $"{forced.Reason}; before it {string.Join(" and ", forced.InSync)} had every acknowledged write"));
+        foreach (var line in document.Far is null ? [] : FarCommands.Describe(document.Far)) console.WriteLine(line);
         foreach (var unknown in document.Unknown) console.WriteLine(unknown);
     }
 }

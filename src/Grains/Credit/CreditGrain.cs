@@ -13,7 +13,7 @@ internal interface ICreditAccount : IGrainWithStringKey
 }
 
 /// <summary>Store credit of one customer. Ordinary calls and transactions use the same state through the same API.</summary>
-[GrainType("shop.credit")]
+[GrainType("shop.credit"), FarReads]
 internal sealed class CreditGrain([StrongState("credit")] IStrongState<CreditState> credit) : Grain, ICreditGrain, ICreditAccount
 {
     public Task<Credit?> Get(CancellationToken cancellationToken) => credit.ReadAsync(state => state.Version == 0 ? null : state.Shown());

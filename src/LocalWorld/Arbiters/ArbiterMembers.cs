@@ -47,6 +47,19 @@ internal sealed class ArbiterMembers
             [.. names.Select(n => new Member(n, sites.Contains(n) ? n : "", endpoints[n], plan.TakeUrl(), Path.Combine(folder, n)))]);
     }
 
+    /// <summary>The only member of the far site's arbiter, which it notes in the plan; none if there is no far site.</summary>
+    /// <inheritdoc cref="Of"/>
+    public static IReadOnlyList<Member> OfFarSite(WorldPlan plan, string kind)
+    {
+        if (plan.FarSite is not { } site) return [];
+        var folder = Directory.CreateDirectory(Path.Combine(plan.Folder.Path, "arbiter", $"far-{kind}")).FullName;
+        var (file, port) = (Path.Combine(folder, "members.json"), plan.Ports.Take());
+        var peer = (File.Exists(file) ? Read(file) : Draw(file, [site], port)).GetValueOrDefault(site)
+            ?? throw Unusable(file, $"it does not name the member {site}.");
+        plan.FarArbiter = plan.TakeUrl();
+        return [new Member(site, site, peer, plan.FarArbiter, Path.Combine(folder, site)) { Process = "far-arbiter" }];
+    }
+
     private static Dictionary<string, IPEndPoint> Draw(string file, string[] names, int port)
     {
         // 127.64.0.0 to 127.127.255.0: people and resolvers use the lower addresses.
@@ -84,7 +97,7 @@ internal sealed class ArbiterMembers
     internal sealed record Member(string Name, string Site, IPEndPoint Peer, Uri ClientUrl, string Data)
     {
         /// <summary>Name of its process.</summary>
-        public string Process => $"arbiter-{Name}";
+        public string Process { get; init; } = $"arbiter-{Name}";
 
         /// <summary>The peer address as passed to the programs.</summary>
         public string PeerText => Peer.ToString();

@@ -68,7 +68,7 @@ internal sealed class StoreLoss(AdminClient admin, IReadOnlyDictionary<string, S
             var ownership = await admin.GetOwnershipAsync(cancellationToken);
             if (ownership.At < since) return "the ownership report is not fresh yet";
             if (ownership.Groups.Count == 0) return "no site reports ownership";
-            var apart = ownership.Groups.Count(g => g.InSync.Count < turns.Count);
+            var apart = ownership.Groups.Count(g => g.InSync.Count < turns.Count - (ownership.Far is null ? 0 : 1));
             return apart > 0 ? $"{apart} groups are in one store only" : null;
         }
         catch (AdminException error)

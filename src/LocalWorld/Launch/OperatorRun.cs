@@ -24,6 +24,13 @@ internal static class OperatorRun
     public static Task BackupAsync(WorldPlan plan, string backup, CancellationToken cancellationToken) =>
         RunAsync("the backup", plan, ["backup", "--to", Path.GetFullPath(backup)], cancellationToken);
 
+    /// <summary>Runs a command of <c>operator far</c>.</summary>
+    /// <returns>What it prints with <c>--json</c>.</returns>
+    /// <exception cref="WorldException">It failed; the message says why.</exception>
+    public static Task<string> FarAsync(WorldPlan plan, string[] command, CancellationToken cancellationToken) => InstalledProgram.RunAsync(
+        $"'operator far {command[0]}'", Command(plan, ["far", .. command, "--json", "--far-arbiter", plan.FarArbiter!.Origin()]),
+        cancellationToken);
+
     /// <summary>The program and its arguments.</summary>
     /// <param name="plan">The world.</param>
     /// <param name="command">What it is to do.</param>
@@ -32,10 +39,12 @@ internal static class OperatorRun
         DotnetHost.Path, HostProgramFile.Find("Operator", null, "a build of src/Operator"), .. command,
         "--service-id", plan.Options.ServiceId, "--key-file", plan.Folder.KeyFile,
         "--arbiter-kind", plan.Arbiter!.Kind, "--arbiter", string.Join(',', plan.Arbiter.Endpoints.Select(e => e.Origin())),
-        .. plan.Sites.SelectMany(s => new[] { "--store", $"{s.Site}={s.StoreConnectionString}" }),
+        // Groups are neither created in a far site nor restored to it.
+        .. plan.Sites.Where(s => s.Site != plan.FarSite || command[0] == "far")
+            .SelectMany(s => new[] { "--store", $"{s.Site}={s.StoreConnectionString}" }),
         .. plan.Sites.SelectMany(s => s.Shards.SelectMany(n => new[] { "--store", $"{s.Site}/{n.Key}={n.Value.StoreConnectionString}" })),
     ];
 
-    private static Task RunAsync(string what, WorldPlan plan, string[] command, CancellationToken cancellationToken) =>
+    private static Task<string> RunAsync(string what, WorldPlan plan, string[] command, CancellationToken cancellationToken) =>
         InstalledProgram.RunAsync(what, Command(plan, command), cancellationToken);
 }

@@ -170,7 +170,10 @@ internal sealed class WorldPlan
         Folder = folder;
         Ports = ports;
         RunId = runId;
-        Sites = [.. SitesOption.Resolve(options, folder.Sites).Select(s => new SitePlan(s, $"{s}-{runId}", folder.OfSite(s)))];
+        var kept = folder.Sites;
+        var sites = SitesOption.Resolve(options, kept);
+        FarSite = SitesOption.ResolveFar(options, folder, kept);
+        Sites = [.. sites.Select(s => new SitePlan(s, $"{s}-{runId}", folder.OfSite(s)))];
     }
 
     /// <summary>What the user chose.</summary>
@@ -190,6 +193,12 @@ internal sealed class WorldPlan
 
     /// <summary>The arbiter; set by the role that serves it.</summary>
     public ArbiterPlan? Arbiter { get; set; }
+
+    /// <summary>The site in another city; null if there is none.</summary>
+    public string? FarSite { get; }
+
+    /// <summary>The only member of its arbiter; set by the role that serves it.</summary>
+    public Uri? FarArbiter { get; set; }
 
     /// <summary>Where to see alerts; null without monitoring.</summary>
     public AlertsPlan? Alerts { get; set; }

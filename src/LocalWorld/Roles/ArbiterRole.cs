@@ -14,7 +14,9 @@ internal sealed class ArbiterRole(HttpClient http) : IWorldRole
         var program = HostProgramFile.Find("LocalArbiter", plan.Options.ArbiterProgram, "--arbiter-program");
         var members = ArbiterMembers.Of(plan, ArbiterPlan.Embedded).All;
         plan.Arbiter = new ArbiterPlan(ArbiterPlan.Embedded, [.. members.Select(m => m.ClientUrl)], plan.Folder.KeyFile);
-        return Task.FromResult<IReadOnlyList<ProcessSpec>>([.. members.Select(m => Plan(plan, m, members, program))]);
+        var far = ArbiterMembers.OfFarSite(plan, ArbiterPlan.Embedded);
+        return Task.FromResult<IReadOnlyList<ProcessSpec>>(
+            [.. members.Select(m => Plan(plan, m, members, program)), .. far.Select(m => Plan(plan, m, far, program))]);
     }
 
     private ProcessSpec Plan(WorldPlan plan, ArbiterMembers.Member member, IReadOnlyList<ArbiterMembers.Member> members, string program)

@@ -23,7 +23,9 @@ internal sealed class EtcdRole(HttpClient http) : IWorldRole
             + "redis-server postgresql etcd-server).");
         var members = ArbiterMembers.Of(plan, ArbiterPlan.Etcd).All;
         plan.Arbiter = new ArbiterPlan(ArbiterPlan.Etcd, [.. members.Select(m => m.ClientUrl)], null);
-        return Task.FromResult<IReadOnlyList<ProcessSpec>>([.. members.Select(m => Plan(m, members, program))]);
+        var far = ArbiterMembers.OfFarSite(plan, ArbiterPlan.Etcd);
+        return Task.FromResult<IReadOnlyList<ProcessSpec>>(
+            [.. members.Select(m => Plan(m, members, program)), .. far.Select(m => Plan(m, far, program))]);
     }
 
     private ProcessSpec Plan(ArbiterMembers.Member member, IReadOnlyList<ArbiterMembers.Member> members, string program) => new()

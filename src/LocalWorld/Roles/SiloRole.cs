@@ -80,6 +80,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
                 settings[string.Create(CultureInfo.InvariantCulture, $"Arbiter__Endpoints__{index}")] = endpoint.Origin();
         }
 
+        if (plan.FarSite is { } far) (settings["FarSite__Site"], settings["FarSite__Endpoints__0"]) = (far, plan.FarArbiter!.Origin());
+        if (plan.FarSite == site.Site) settings["Faults__LinkDelay"] = "00:00:00.060";
         foreach (var (key, value) in plan.Options.SiloSettings) settings[key.Replace(":", "__", StringComparison.Ordinal)] = value;
         return new ProcessSpec
         {

@@ -15,8 +15,9 @@ internal static class InstalledProgram
             .Where(f => f.Length > 0).Select(f => Path.Combine(f, name)).FirstOrDefault(File.Exists);
 
     /// <summary>Runs a program to completion.</summary>
+    /// <returns>Its standard output.</returns>
     /// <exception cref="WorldException">It failed; the message includes its output.</exception>
-    public static async Task RunAsync(string what, IReadOnlyList<string> command, CancellationToken cancellationToken)
+    public static async Task<string> RunAsync(string what, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
         var start = ChildProcess.StartInfo(command[0], [.. command.Skip(1)]);
         using var process = Process.Start(start)!;
@@ -35,5 +36,6 @@ internal static class InstalledProgram
 
         if (process.ExitCode != 0)
             throw new WorldException($"{what} failed with exit code {process.ExitCode}: {(await output + await error).Trim()}");
+        return await output;
     }
 }

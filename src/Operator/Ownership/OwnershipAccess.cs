@@ -11,6 +11,9 @@ namespace ActiveActive.Operator.Ownership;
 /// <summary>Finds the arbiter and the stores: from the operator's options, or else from a local world's <c>world.json</c>.</summary>
 internal sealed class OwnershipAccess
 {
+    /// <summary>The process of a local world that is the far site's arbiter.</summary>
+    private const string FarArbiter = "far-arbiter";
+
     /// <summary>Addresses of the arbiter's members.</summary>
     public IReadOnlyList<string> Arbiter { get; init; } = [];
 
@@ -44,26 +47,36 @@ internal sealed class OwnershipAccess
     /// <summary>The local world, used as the fallback.</summary>
     public required WorldLocator World { get; init; }
 
+    /// <summary>Whether <see cref="Connect"/> has addresses to go by.</summary>
+    public bool KnowsArbiter => Arbiter.Count > 0 || (Stores.Count == 0 && World.TryReadWorld() is not null);
+
     /// <summary>A client of the arbiter.</summary>
     /// <param name="timeout">Of one request.</param>
     /// <param name="patience">How long a request that is refused waits for a leader.</param>
     /// <exception cref="UsageException">Not found, or misconfigured.</exception>
-    public IArbiter Connect(TimeSpan timeout, TimeSpan? patience = null) =>
-        new PatientArbiter(Open(timeout), patience ?? PatientArbiter.DefaultPatience, TimeProvider.System);
+    public IArbiter Connect(TimeSpan timeout, TimeSpan? patience = null) => new DecidingArbiter(ConnectPlain(timeout, patience));
 
-    private IArbiter Open(TimeSpan timeout)
+    /// <summary>The same, also if it does not decide now.</summary>
+    public PatientArbiter ConnectPlain(TimeSpan timeout, TimeSpan? patience = null) =>
+        new(Open(Arbiter, isFar: false, timeout), patience ?? PatientArbiter.DefaultPatience, TimeProvider.System);
+
+    /// <summary>The same for a far site's arbiter, which has the same kind and credentials.</summary>
+    public PatientArbiter ConnectFar(IReadOnlyList<string> members, TimeSpan timeout) =>
+        new(Open(members, isFar: true, timeout), PatientArbiter.DefaultPatience, TimeProvider.System);
+
+    private IArbiter Open(IReadOnlyList<string> members, bool isFar, TimeSpan timeout)
     {
         LoadProviders();
         var provider = ArbiterKind is null or "etcd" or "embedded" ? null
             : NamedProviders.Create<IArbiterProvider>(IArbiterProvider.Kind, ArbiterKind) ?? throw new UsageException(
                 $"'{ArbiterKind}' (--arbiter-kind) is neither etcd nor embedded: name the assembly of its provider with --provider FILE.");
-        var world = Arbiter.Count > 0 ? null : World.TryReadWorld();
-        Uri[] endpoints = [.. (world?.Arbiters.Select(m => m.Endpoint) ?? Arbiter).Select(text =>
+        var (world, option) = (members.Count > 0 ? null : World.TryReadWorld(), isFar ? "--far-arbiter" : "--arbiter");
+        Uri[] endpoints = [.. (world?.Arbiters.Where(m => m.Name == FarArbiter == isFar).Select(m => m.Endpoint) ?? members).Select(text =>
             Uri.TryCreate(text, UriKind.Absolute, out var url)
-            ? url : throw new UsageException($"'{text}' (--arbiter) is not an address: use http://host:port."))];
+            ? url : throw new UsageException($"'{text}' ({option}) is not an address: use http://host:port."))];
         if (endpoints.Length == 0)
             throw new UsageException(
-                "there is no arbiter: name all its members with --arbiter URL,URL,URL, or a local world with --world DIR.");
+                $"there is no arbiter: name all its members with {option} URL,URL,URL, or a local world with --world DIR.");
         var isEtcd = (ArbiterKind ?? (world is null || world.Arbiters[0].Kind == "etcd" ? "etcd" : "embedded")) == "etcd";
         try
         {

@@ -20,6 +20,8 @@ internal sealed class BenchmarkWorld : IDisposable
         Gateways = [.. world.Gateways.Select(g => new Uri(g.Endpoint))];
         (Home, Store) = (world.Gateways[0].Site, world.Stores[0].Endpoint);
         Stores = [.. world.Stores.Where(store => store.Name.StartsWith("store-", StringComparison.Ordinal))];
+        HomeProcesses = [.. world.Silos.Concat(world.Gateways).Concat(world.Stores).Concat(world.Hubs).Where(p => p.Site == Home)
+            .Select(p => p.Pid).OfType<int>()];
         Processes = [.. world.Silos.Concat(world.Gateways).Concat(world.Stores).Concat(world.Arbiters).Concat(world.Hubs)
             .Select(p => p.Pid).OfType<int>().Select(Process.GetProcessById)];
     }
@@ -44,6 +46,9 @@ internal sealed class BenchmarkWorld : IDisposable
 
     /// <summary>What does the work: silos, gateways, stores, arbiter and hubs.</summary>
     public IReadOnlyList<Process> Processes { get; }
+
+    /// <summary>The pids of the silos, gateway, stores and hub of <see cref="Home"/>.</summary>
+    public IReadOnlyList<int> HomeProcesses { get; }
 
     /// <summary>Starts one and waits until every silo takes part, every group has an owner, and nothing is left to be exchanged.</summary>
     public static Task<BenchmarkWorld> StartAsync(string profile, IReadOnlyList<string> siloSettings, params string[] options) =>
@@ -143,9 +148,10 @@ internal sealed class BenchmarkWorld : IDisposable
 
     private static async Task<bool> IsWholeAsync(AdminClient admin)
     {
-        var groups = (await admin.GetOwnershipAsync(default)).Groups;
-        return groups.Count > 0 && groups.All(g => g.IsLive && g.InSync.Count == 2)
-            && (await admin.GetWorldAsync(default)).Silos.All(s => s.Status == WorldStatus.Up);
+        var (ownership, world) = (await admin.GetOwnershipAsync(default), await admin.GetWorldAsync(default));
+        var near = world.Sites.Count - (ownership.Far is null ? 0 : 1);
+        return ownership.Groups.Count > 0 && ownership.Groups.All(g => g.IsLive && g.InSync.Count == near)
+            && ownership.Far is null or { BehindMs: not null } && world.Silos.All(s => s.Status == WorldStatus.Up);
     }
 
     private static void End(Process launcher, string folder)

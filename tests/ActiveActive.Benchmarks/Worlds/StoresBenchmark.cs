@@ -79,7 +79,7 @@ internal static class StoresBenchmark
     }
 
     /// <summary>With its children, running or ended: PostgreSQL has a process for each connection.</summary>
-    private static double MicrosecondsOf(string pid) => Directory.EnumerateDirectories("/proc", "*").Sum(folder =>
+    public static double MicrosecondsOf(string pid) => Directory.EnumerateDirectories("/proc", "*").Sum(folder =>
     {
         try
         {

@@ -51,7 +51,7 @@ public sealed class AppHostModelTests
     [InlineData("a", "name 2 to 8 sites")]
     [InlineData("a,w", "'w' cannot name a site")]
     [InlineData("a,,b", "'' cannot name a site")]
-    [InlineData("a,b,c:far", "there are no far sites")]
+    [InlineData("a,b,c:far", "an app host has no far site")]
     public void Add_SitesThatCannotBeUsed_AreRefused(string sites, string why) => Assert.Contains(
         why, Assert.Throws<ArgumentException>(() => _builder.AddActiveActive("shop", sites.Split(','))).Message, StringComparison.Ordinal);
 

@@ -1,11 +1,9 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
-using ActiveActive.Silo;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Testing;
 using ActiveActive.Traffic;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using static ActiveActive.Tests.ManySites.SiteFixture;
 
 namespace ActiveActive.Tests.ManySites;
@@ -151,26 +149,5 @@ public sealed class LostSiteTests
             return write.IsCompleted;
         });
         return await Assert.ThrowsAsync<RemoteAcknowledgementException>(() => write);
-    }
-
-    private static async Task<IHost> ConnectAsync(TestSites sites)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddMultiClusterClient(client =>
-        {
-            client.HomeSite = sites["a"].Id;
-            client.AttemptTimeout = client.CallTimeout = client.Health.ProbeTimeout = TimeSpan.FromMinutes(1);
-            client.BusyLimit = 1;
-            foreach (var site in sites.All)
-            {
-                var silo = site.Services.GetRequiredService<SiloSettings>().Silo;
-                client.AddCluster(site.Id, to => to.UseLocalhostClustering(silo.GatewayPort!.Value, silo.ServiceId, silo.ClusterId));
-            }
-        });
-        var host = builder.Build();
-        await host.StartAsync(Stop);
-        var traffic = host.Services.GetRequiredService<IMultiClusterClient>();
-        await Until.TrueAsync("all sites to be up", () => traffic.Traffic.Sites.All(site => site.Health == SiteHealth.Up));
-        return host;
     }
 }

@@ -1,7 +1,10 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
+using ActiveActive.Silo;
 using ActiveActive.Testing;
+using ActiveActive.Traffic;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace ActiveActive.Tests.ManySites;
 
@@ -72,6 +75,28 @@ internal static class SiteFixture
             if (owner != sites[id]) await owner!.Grains.GetGrain<IStrongGroupGrain>(group).HandOverAsync(sites[id].Id);
             await Until.TrueAsync($"site {id} to serve group {group}", () => sites[id].Serves(group));
         }
+    }
+
+    /// <summary>A client of all sites.</summary>
+    public static async Task<IHost> ConnectAsync(TestSites sites, string home = "a")
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        builder.Services.AddMultiClusterClient(client =>
+        {
+            client.HomeSite = sites[home].Id;
+            client.AttemptTimeout = client.CallTimeout = client.Health.ProbeTimeout = TimeSpan.FromMinutes(1);
+            client.BusyLimit = 1;
+            foreach (var site in sites.All)
+            {
+                var silo = site.Services.GetRequiredService<SiloSettings>().Silo;
+                client.AddCluster(site.Id, to => to.UseLocalhostClustering(silo.GatewayPort!.Value, silo.ServiceId, silo.ClusterId));
+            }
+        });
+        var host = builder.Build();
+        await host.StartAsync(Stop);
+        var traffic = host.Services.GetRequiredService<IMultiClusterClient>();
+        await Until.TrueAsync("all sites to be up", () => traffic.Traffic.Sites.All(site => site.Health == SiteHealth.Up));
+        return host;
     }
 
     private static bool Serves(this TestSite site, int group) =>

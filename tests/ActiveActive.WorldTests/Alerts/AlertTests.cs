@@ -69,6 +69,7 @@ public sealed class AlertTests
         ["SubscriberLate"] = "needs a subscriber that is out of reach for minutes, while its publisher keeps an owner",
         ["SubscriberBacklogFull"] = "needs 51 MiB of events for such a subscriber",
         ["OwnershipArbiterFillsUp"] = "etcd is freed of what is old every few minutes, and that has to fail again and again",
+        ["FarSiteBehind"] = "needs a far site, which this world does not have",
     };
 
     [Fact]

@@ -181,7 +181,7 @@ internal sealed class NetworkSites : IAsyncDisposable
         new PlacedHost(Network, site, name, program, settings, new Uri($"http://{HostOf(site)}:{port}"),
             Path.Combine(_folder, name + ".log")));
 
-    private Task CreateGroupsAsync() => InstalledProgram.RunAsync(
+    private Task<string> CreateGroupsAsync() => InstalledProgram.RunAsync(
         "the creation of the groups",
         [
             DotnetHost.Path, Path.Combine(LauncherProcess.Built("Operator"), "Operator.dll"), "create", "--groups", Text(Groups),

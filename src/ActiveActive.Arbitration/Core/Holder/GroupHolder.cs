@@ -173,6 +173,7 @@ public sealed partial class GroupHolder
                 member.Leave(now, _timings.RejoinEvery, _nextRequest);
         }
 
+        if (now >= _pause?.Until) _pause = _pause.Value with { IsOver = true };
         Advance(); // a store that commits waited for may have been given up
         if (mayBeginCopy) BeginJoins(now);
         Pump(now);
@@ -357,6 +358,7 @@ public sealed partial class GroupHolder
         var reach = LeastOfRequired(static member => member.Confirmed);
         foreach (var member in _members.Values)
             if (member.IsAwaited && member.Confirmed < reach) reach = member.Confirmed;
+        if (_pause is { IsOver: false } pause && pause.Place < reach) reach = pause.Place;
         if (reach > Committed)
         {
             var committed = _kept.GetRange((int)(Committed - _base), (int)(reach - Committed));

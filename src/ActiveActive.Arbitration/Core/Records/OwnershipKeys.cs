@@ -23,6 +23,15 @@ public static class OwnershipKeys
     /// <summary>Exists once all silos have agreed to format 2, so that it stays in force while a site is away.</summary>
     internal const string FormatTwo = Root + "format-2";
 
+    /// <summary>Key of the <see cref="Ownership.Authority"/>.</summary>
+    internal const string Authority = Root + "authority";
+
+    /// <summary>Prefix of <see cref="Follower"/>.</summary>
+    internal const string Followers = Root + "follower/";
+
+    /// <summary>Has the incarnation of a site's store once it has followed the city. Its fences then are not the holders'.</summary>
+    internal static string Follower(SiteId site) => $"{Followers}{site}";
+
     /// <summary>Key of a silo's session.</summary>
     public static string Session(SiteId site, string silo) => $"{Sessions}{site}/{silo}";
 

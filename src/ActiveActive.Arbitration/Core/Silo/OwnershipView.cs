@@ -39,6 +39,12 @@ internal sealed class OwnershipView
     /// <summary>The list of sites in the last listing; null if that had no groups.</summary>
     public ListedSites? Sites { get; private set; }
 
+    /// <summary>Which arbiter decides, according to the last listing.</summary>
+    public Authority Authority { get; private set; } = Authority.Initial;
+
+    /// <summary>The sites whose stores follow, or did and were not emptied since.</summary>
+    public IReadOnlyList<SiteId> Followers { get; private set; } = [];
+
     /// <summary>Sorted by number. Every tick iterates them and none is ever removed, so they are re-sorted only after an add.</summary>
     public IEnumerable<GroupId> Groups => _ordered.Length == _groups.Count ? _ordered : _ordered = [.. _groups.Keys.OrderBy(g => g.Value)];
 
@@ -70,6 +76,9 @@ internal sealed class OwnershipView
         var gone = _sessions.Values.Where(s => s.Revision.CompareTo(revision) <= 0)
             .ExceptBy(entries.Select(e => e.Key), s => s.Key, StringComparer.Ordinal);
         foreach (var session in gone.ToArray()) _sessions.Remove((session.Site, session.Silo));
+        Authority = entries.FirstOrDefault(e => e.Key == OwnershipKeys.Authority) is { } found ? Authority.In(found) : Authority.Initial;
+        Followers = [.. entries.Where(e => e.Key.StartsWith(OwnershipKeys.Followers, StringComparison.Ordinal))
+            .Select(e => SiteId.Parse(e.Key[OwnershipKeys.Followers.Length..]))];
         SurplusNote = _notes.Count == 0 ? null : FindSurplusNote(entries);
         Sites = ListedSites.Of(
             _groups.Values.Select(known => known.Record), _sessions.Keys.Select(key => key.Site), ListedSites.RemovedIn(entries));

@@ -317,10 +317,6 @@ public sealed partial class SiloOwnership
         return session.IsExpired(now, _timings) ? new(session, true) : null;
     }
 
-    /// <summary>A removed site takes a group only if no other can.</summary>
-    private bool LeavesToOthers(GroupRecord record) =>
-        _view.Sites?.Removed.Contains(_self.Site) == true && record.InSync.Any(m => _members.Contains(m.Site));
-
     /// <summary>Operators may have reserved the right to declare a site lost.</summary>
     private bool MayTakeFrom(SiteId site) => site == _self.Site || _view.TakeOvers.Allows(site);
 

@@ -116,12 +116,6 @@ public sealed partial class SiloOwnership
     internal IReadOnlyList<SiteId> SitesWithSilos(MonotonicTime? now = null) =>
         [.. _view.Sessions.Where(s => now is not { } at || s.IsLive(at, _timings)).Select(s => s.Site).Distinct().Order()];
 
-    /// <summary>The arbiter's list of sites; null until a listing has shown groups.</summary>
-    internal ListedSites? ListedSites => _view.Sites;
-
-    /// <summary>The sites whose stores belong in every in-sync set.</summary>
-    internal IReadOnlyList<SiteId> Members => _members;
-
     /// <summary>Whether groups are taken over from other sites.</summary>
     internal TakeOverRule TakeOvers => _view.TakeOvers;
 
@@ -196,9 +190,7 @@ public sealed partial class SiloOwnership
         _readTook = read.IsAvailable ? now - _readAt : _timings.ArbiterTimeout;
         if (!read.IsAvailable) return;
         _view.OnListing(read.Entries, read.Revision, now);
-        // The only other site is missed even if it has never run: until it does, strong state has one copy.
-        _members = [.. _sites.Where(site => _view.Sites is not { } list
-            || (_sites.Count > 2 ? list.Includes(site) : !list.Removed.Contains(site)))];
+        _members = [.. _sites.Where(IsMember)];
         foreach (var holder in _holders.Values) holder.Belonging = _members;
         ResolveSession();
         Reconcile(now);
@@ -383,7 +375,8 @@ public sealed partial class SiloOwnership
         if (_stores.Fails(record)) return $"store {StoreNumbers.In(record, _self.Site)} of its site takes no writes";
         if (!_stores.CanServe(record))
             return $"the store of its site, {_stores.MemberFor(record)}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
-        if (LeavesToOthers(record)) return $"its site was removed: 'client sites register {_self.Site}' undoes that";
+        if (LeavesToOthers(record))
+            return IsFar(_self.Site) ? "its site is far" : $"its site was removed: 'client sites register {_self.Site}' undoes that";
         if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
             return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
         return IsInDoubt(group) ? "a change to it has an unknown outcome" : null;

@@ -16,9 +16,15 @@ internal sealed class SiteChanges
     /// <summary>The list; null if there are no groups.</summary>
     public ListedSites? Sites => _view.Sites;
 
-    private IEnumerable<GroupRecord> Groups => _view.Groups.Select(group => _view.Group(group).Record);
+    public Authority Authority => _view.Authority;
 
-    private IEnumerable<SeenSession> Sessions => _view.Sessions.Where(session => !session.Record.IsTombstone);
+    /// <inheritdoc cref="OwnershipView.Followers"/>
+    public IReadOnlyList<SiteId> Followers => _view.Followers;
+
+    public IEnumerable<GroupRecord> Groups => _view.Groups.Select(group => _view.Group(group).Record);
+
+    /// <summary>Those that have not ended.</summary>
+    public IEnumerable<SeenSession> Sessions => _view.Sessions.Where(session => !session.Record.IsTombstone);
 
     /// <summary>A site with a store in some in-sync set that a silo's settings lack; null if there is none.</summary>
     public SiteId? FindUnknown(IEnumerable<SiteId> configured) => Groups.SelectMany(group => group.InSync).Select(member => member.Site)

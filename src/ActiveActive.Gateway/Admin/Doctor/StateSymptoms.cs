@@ -9,7 +9,7 @@ internal static class StateSymptoms
     /// <summary>Writes that have waited less are just in flight.</summary>
     private const long PatientMilliseconds = 10_000;
 
-    public static IEnumerable<Symptom> Of(Examination found) => [.. Owned(found), .. Replicated(found)];
+    public static IEnumerable<Symptom> Of(Examination found) => [.. Owned(found), .. Far(found.Ownership?.Far), .. Replicated(found)];
 
     private static IEnumerable<Symptom> Owned(Examination found)
     {
@@ -29,13 +29,28 @@ internal static class StateSymptoms
                 + (others.Length > 0 ? $"; so do states of {Count(others.Length, "other group")}" : ""),
                 "remove Strong:MaxResultsPerState, and give every silo Strong:Format=2; or shorten Strong:ResultRetention");
         string[] sites = [.. ownership.Groups.SelectMany(g => g.InSync).Concat(found.Views().Select(v => v.Site)).Distinct()];
-        foreach (var site in sites)
+        foreach (var site in sites.Except(ownership.Far is { } far ? far.IsPromoted ? far.Fenced : [far.Site] : []))
             if (ownership.Groups.Count(g => !g.InSync.Contains(site)) is > 0 and var missing)
                 yield return new(
                     Sign.GroupsAlone, site,
                     $"the store of site {site} lacks {Count(missing, "group")} of strong state, which another loss would stop",
                     "bring back that store, or the site link; it is refilled automatically. "
                     + "If you have removed the site, take it out of the settings");
+    }
+
+    private static IEnumerable<Symptom> Far(FarSiteReport? far)
+    {
+        if (far is { IsPromoted: true })
+            yield return new(
+                Sign.FarSitePromoted, far.Site, $"the far site {far.Site} was promoted, and its arbiter decides about strong state",
+                "once the city runs again: operator far return");
+        else if (far is { BehindMs: null or > PatientMilliseconds })
+            yield return new(
+                Sign.FarSiteBehind, far.Site,
+                $"the far site {far.Site} "
+                + (far.BehindMs is { } behind ? $"is {behind / 1000} s behind" : "is not known to have a consistent copy of strong state")
+                + (far.Trouble is { } why ? $": {why}" : ""),
+                "check the site link, and the far site's store and arbiter. If the city is lost: operator far promote");
     }
 
     private static IEnumerable<Symptom> Replicated(Examination found)

@@ -30,8 +30,10 @@ internal enum Sign
     ArbiterSlow,
     LinkDown,
     HubFails,
+    FarSitePromoted,
     GroupsUnowned,
     GroupsAlone,
+    FarSiteBehind,
     WritesWait,
     WritesUnconfirmed,
     NotReported,
@@ -91,9 +93,10 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
             || (act.Sign == Sign.SiloDown && other.Sign == Sign.NotServing && act.Site == other.Site)),
         Sign.Injected => (other.Site.Length > 0 && Targets.Contains($"site:{other.Site}"))
             || Targets.Contains(other.Process)
-            || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway or Sign.ArbiterSlow && Hits("arbiter"))
+            || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway or Sign.ArbiterSlow && (Hits("arbiter") || Hits("far-arbiter")))
             || ((other.Sign == Sign.LinkDown || other.NeedsTheLink) && Hits("link:")),
         Sign.SiteDown => other.Site == Site || other.About == Site || other.Sign is Sign.GroupsUnowned or Sign.WritesUnconfirmed,
+        Sign.GroupsUnowned => other.Sign == Sign.FarSiteBehind,
         Sign.SiteLost => other.Sign == Sign.GroupsUnowned,
         Sign.ArbitersDown => other.Sign is Sign.ArbiterAway or Sign.ArbiterSlow,
         Sign.ArbiterAway => other.Sign is Sign.GroupsUnowned or Sign.GroupsAlone or Sign.ArbiterSlow,
@@ -114,7 +117,7 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
     private bool FailsCalls => Sign is Sign.SiteDown or Sign.ArbiterAway or Sign.StoreDown or Sign.StoreUnwell or Sign.SiloDown
         or Sign.SiloAway or Sign.GroupsUnowned or Sign.StateFull || Kind is "GrainOverloaded" or "IssuerWithoutKeys";
 
-    private bool NeedsTheLink => Sign is Sign.GroupsAlone or Sign.StateMissing or Sign.WritesUnconfirmed
+    private bool NeedsTheLink => Sign is Sign.GroupsAlone or Sign.StateMissing or Sign.WritesUnconfirmed or Sign.FarSiteBehind
         || Kind is "NotCompared" or "RemoteAckMissed" || (Kind == "StoreUnanswered" && About != Site);
 
     private bool Hits(string prefix) => Targets.Any(target => target.StartsWith(prefix, StringComparison.Ordinal));

@@ -43,7 +43,9 @@ internal sealed class FailoverWatch(
             var isOut = policy.Of(site).Phase is not (FailoverPhase.Serving or FailoverPhase.LossProposed);
             var lag = isOut && isReached == true ? await LagAsync(policy, site, stop) : null;
             // This observation stays the latest briefly after the site is lost, and must not claim then that it lacks nothing.
-            var missing = isOut ? await MissingAsync(policy, site, isHeard, groups, lag, stop)
+            // A far site needs no group in order to serve its callers.
+            var isFar = OwnershipSites.FarSiteIn(told) is { IsPromoted: false } far && far.Site == site;
+            var missing = isOut ? await MissingAsync(policy, site, isHeard, isFar ? [] : groups, lag, stop)
                 : "it has not been checked since it was lost";
             var now = time.GetElapsedTime(_began);
             seen[site] = new FailoverSight

@@ -57,8 +57,40 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
     private async Task<OwnershipDocument> DescribeAllAsync()
     {
         var at = time.GetUtcNow();
-        var (records, unknown) = await RecordsAsync(CancellationToken.None);
-        return new OwnershipDocument(at, await Task.WhenAll(records.Select(DescribeAsync)), unknown);
+        var answers = await Task.WhenAll(sites.All.Select(site => AskAsync(site, CancellationToken.None)));
+        OwnershipSnapshot[] told = [.. answers.Select(a => a.Snapshot).OfType<OwnershipSnapshot>()];
+        var role = FarSiteIn(told);
+        var following = role is { IsPromoted: false } ? AskFollowerAsync(role.Site) : null;
+        var groups = await Task.WhenAll(Newest(told).Select(DescribeAsync));
+        return new OwnershipDocument(at, [.. groups.Select(g => g.Entry)], [.. answers.Select(a => a.Unknown).OfType<string>()])
+        {
+            Far = role is null ? null : Report(role, following is null ? null : await following, [.. groups.Select(g => g.Loss)]),
+        };
+    }
+
+    /// <summary>The far site according to the silo that heard an arbiter last; null if there is none.</summary>
+    public static FarSiteRole? FarSiteIn(IEnumerable<OwnershipSnapshot> told) => told.Where(s => s.Far is not null).MinBy(s => s.Age)?.Far;
+
+    private static FarSiteReport Report(FarSiteRole role, FarStanding? standing, CityLoss?[] losses) => standing is null
+        ? new(role.Site.Value) { IsPromoted = true, Fenced = [.. role.Fenced.Select(site => site.Value)] }
+        : new(role.Site.Value)
+        {
+            BehindMs = (long?)standing.Age?.TotalMilliseconds, Trouble = standing.Trouble,
+            LostWrites = losses.Sum(loss => loss?.Writes ?? 0),
+            LostMs = (long)losses.Select(loss => loss?.Age.TotalMilliseconds ?? 0).DefaultIfEmpty().Max(),
+            IsComplete = losses.Length > 0 && losses.All(loss => loss is { IsComplete: true }),
+        };
+
+    private async Task<FarStanding> AskFollowerAsync(SiteId site)
+    {
+        try
+        {
+            return await clusters.GetCluster(site).GetGrain<IFarSiteGrain>(0).GetAsync().WaitAsync(Patience, time);
+        }
+        catch (Exception error)
+        {
+            return new(null, $"it does not answer: {CallWords.Why(error)}");
+        }
     }
 
     private async Task<OwnershipMove> MoveAsync(GroupOwnership record, SiteId to)
@@ -133,7 +165,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         }
     }
 
-    private async Task<OwnershipEntry> DescribeAsync(GroupOwnership record)
+    private async Task<(OwnershipEntry Entry, CityLoss? Loss)> DescribeAsync(GroupOwnership record)
     {
         long? lease = null;
         try
@@ -149,12 +181,13 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
             // Then report no lease: ownership is changing hands, or the holder is down.
         }
 
-        return new OwnershipEntry(
+        var entry = new OwnershipEntry(
             record.Group.Value, record.OwnerSite.IsNone ? null : record.OwnerSite.Value,
             record.OwnerSilo.Length == 0 ? null : record.OwnerSilo, record.Epoch,
             [.. record.InSync.Select(m => m.Site.Value)], record.PreferredSite.Value, record.IsOwnerLive, lease, record.TakeOver)
         {
             FullState = record.FullState,
         };
+        return (entry, record.Loss);
     }
 }

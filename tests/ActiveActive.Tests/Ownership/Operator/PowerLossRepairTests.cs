@@ -154,7 +154,8 @@ public sealed class PowerLossRepairTests : OperatorTests
         StoreA.Write(Behind, 4, "abc");
         StoreB.Write(Behind, 4, "ab");
         var removal = OwnershipRecords.Encode(new SiteRemoval("kim", "closed", default));
-        await Register.CommitAsync(Protocol.Arbiter.ArbiterTransaction.Empty.Put(OwnershipKeys.Removal(storeC.Site), default, removal), Stop);
+        await Register.CommitAsync(
+            Protocol.Arbiter.ArbiterTransaction.Empty.Put(OwnershipKeys.Removal(storeC.Site), default, removal), Stop);
 
         await RefusedAsync(() => RepairAsync(), "add --without c");
         var repair = new PowerLossRepair(Register, [StoreA, StoreB], LeaseSpan, "repair", Time) { Without = [storeC.Site] };

@@ -1,0 +1,134 @@
+using System.CommandLine;
+using System.Globalization;
+using ActiveActive.Arbitration;
+using ActiveActive.Client.Commands;
+using ActiveActive.Client.World;
+using ActiveActive.Operator.Backup;
+using ActiveActive.Operator.Ownership;
+using ActiveActive.Operator.Stores;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
+using Spectre.Console;
+
+namespace ActiveActive.Operator.Far;
+
+/// <summary><c>far promote</c> and <c>far return</c>: strong state goes to the far site when the city is lost, and back.</summary>
+internal sealed class FarCommands(CommonOptions common, Func<ParseResult, OwnershipAccess> access, Func<ParseResult, TimeSpan> leaseSpan)
+{
+    private readonly Option<string?> _arbiter = new("--far-arbiter")
+    {
+        Description = "all members of the far site's arbiter (default: the local world's)", HelpName = "URL,URL,URL", Recursive = true,
+    };
+
+    public Command Build() => new("far", "Promote the far site when the city is lost, and give strong state back when it has returned.")
+    {
+        _arbiter, Promote(), Return(),
+    };
+
+    private static string Loss(FarCut cut) => string.Create(CultureInfo.InvariantCulture,
+        $"the far site has every strong write that was acknowledged before {cut.At:yyyy-MM-dd HH:mm:ss.fff} UTC, and no half of a "
+        + $"transaction. Later ones may be lost.");
+
+    private static async Task RequireStoreAsync(StoreSet store, FarCut cut, CancellationToken stop)
+    {
+        await using var logs = await StoredGroupLogs.ConnectAsync(store, arbiter: null, stop).ConfigureAwait(false);
+        if ((await logs.ReadAsync(new(0), stop).ConfigureAwait(false)).Incarnation != cut.Incarnation)
+            throw new ConflictException(
+                $"the store that was given for site {store.Site} is not the far site's, or has lost its data: nothing was changed.");
+    }
+
+    private Command Promote()
+    {
+        var site = new Argument<string>("SITE") { Description = "the far site" };
+        var isStopped = new Option<bool>("--city-is-stopped")
+        { Description = "confirms that no silo of the city runs; without it, the command only shows what may be lost" };
+        var (reason, by) =
+            (new Option<string?>("--reason") { Description = "recorded at the arbiter", HelpName = "TEXT" }, OwnershipCommands.By());
+        var command = new Command(
+            "promote", "Give all strong state to the far site, as of its last consistent cut. It needs only that site's arbiter and store. "
+                + "ACKNOWLEDGED WRITES MAY BE LOST.") { site, isStopped, reason, by };
+        command.SetAction(async (parsed, stop) =>
+        {
+            var (screen, given) = (common.Screen(parsed), access(parsed));
+            var set = BackupCommands.SiteOf(parsed.GetValue(site), given.AllStores()) with { Needed = StoreDurability.PowerLoss };
+            using var far = OpenFar(parsed);
+            var promotion = new FarPromotion(far, set.Site, leaseSpan(parsed), TimeProvider.System);
+            var state = await promotion.LookAsync(stop).ConfigureAwait(false);
+            await RequireStoreAsync(set, state.Cut!, stop).ConfigureAwait(false);
+            if (state.Authority.State == AuthorityState.Far) return Show(state.Cut!, true, $"site {set.Site} is promoted already");
+            if (!parsed.GetValue(isStopped))
+                return Show(state.Cut!, false, "nothing has been changed. Make sure that no silo of the city runs, or both cities will "
+                    + "answer; then add --city-is-stopped --reason TEXT");
+            if (string.IsNullOrWhiteSpace(parsed.GetValue(reason)))
+                throw new UsageException("--reason TEXT is required: it is recorded at the arbiter.");
+            screen.Line(Loss(state.Cut!));
+            if (given.KnowsArbiter)
+            {
+                using var city = given.ConnectPlain(TimeSpan.FromSeconds(2), patience: TimeSpan.Zero);
+                await promotion.RequireStoppedAsync(city, stop).ConfigureAwait(false);
+            }
+
+            await using var store = set[0].OpenStrong(set.Site, state.Cut!.Groups.Count, far);
+            var cut = await promotion.RunAsync(store, parsed.GetValue(by)!, parsed.GetValue(reason)!, screen.Line, stop)
+                .ConfigureAwait(false);
+            return Show(cut, true, $"site {set.Site} is promoted: its silos serve strong state within seconds");
+
+            int Show(FarCut kept, bool isPromoted, string text)
+            {
+                screen.Show(
+                    new { site = set.Site.Value, isPromoted, completeUntil = kept.At, mayLose = Loss(kept) },
+                    console => console.Write(isPromoted && kept.At == state.Cut!.At && parsed.GetValue(isStopped)
+                        ? $"{text}\n" : $"{Loss(kept)}\n{text}\n"));
+                return ClientProgram.Ok;
+            }
+        });
+        return command;
+    }
+
+    private Command Return()
+    {
+        var file = new Option<string>("--lost-writes")
+        {
+            Description = "new file for the states that the city changed after the cut, as lines of JSON", HelpName = "FILE",
+            Required = true
+        };
+        var without = OwnershipCommands.Without("a site of the city that does not return; writes that only it has are not listed");
+        var command = new Command(
+            "return", "After a promotion, once the city runs again: list its lost writes, refill its stores, and give it strong state "
+                + "back. Strong state pauses for a few seconds at the end.") { file, without };
+        command.SetAction(async (parsed, stop) =>
+        {
+            var (screen, given, skipped) = (common.Screen(parsed), access(parsed), OwnershipCommands.SitesIn(parsed, without));
+            using var far = OpenFar(parsed);
+            using var city = given.ConnectPlain(common.Timeout(parsed));
+            var back = new CityReturn(new(city, far), leaseSpan(parsed), screen.Line, TimeProvider.System);
+            var state = await back.LookAsync(stop).ConfigureAwait(false);
+            StoreSet[] sites = [.. given.AllStores().Where(set => set.Site.Value != state.Authority.Site && !skipped.Contains(set.Site))];
+            if (state.Authority.Fenced.Except([.. sites.Select(set => set.Site), .. skipped]).ToArray() is [var lacking, ..])
+                throw new UsageException(
+                    $"the store of site {lacking} may have lost writes: add --store {lacking}=CONNECTION, or --without {lacking}.");
+            if (sites.Length == 0)
+                throw new UsageException("name the store of at least one site of the city with --store SITE=CONNECTION.");
+            LostWritesFile.Summary? lost = null;
+            if (state.Authority.Fenced.Count > 0)
+            {
+                lost = await LostWritesFile.WriteAsync(parsed.GetValue(file)!, sites, far, state, stop).ConfigureAwait(false);
+                screen.Line($"{lost.Writes} writes to {lost.States} states were lost with the city: see {parsed.GetValue(file)}");
+                if (lost.UnknownGroups > 0) screen.Line($"no store of the city has {lost.UnknownGroups} groups, so their loss is unknown");
+                state = await back.UnfenceAsync(state, stop).ConfigureAwait(false);
+            }
+            else screen.Line("an earlier run has listed the lost writes");
+
+            await back.FinishAsync(state, [.. sites.Select(set => set.Site)], stop).ConfigureAwait(false);
+            screen.Show(
+                new { lost },
+                console =>
+                    console.Write($"the city serves strong state within seconds, and site {state.Authority.Site} follows it again\n"));
+            return ClientProgram.Ok;
+        });
+        return command;
+    }
+
+    private PatientArbiter OpenFar(ParseResult parsed) =>
+        access(parsed).ConnectFar(parsed.GetValue(_arbiter)?.Split(',', StringSplitOptions.TrimEntries) ?? [], common.Timeout(parsed));
+}

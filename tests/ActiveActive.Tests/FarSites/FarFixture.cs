@@ -1,0 +1,111 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Silo;
+using ActiveActive.Testing;
+using ActiveActive.Tests.ManySites;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans.Concurrency;
+using static ActiveActive.Tests.ManySites.SiteFixture;
+
+namespace ActiveActive.Tests.FarSites;
+
+/// <summary>An amount that a far site may read from its copy.</summary>
+[Alias("tests.IPurse")]
+public interface IPurse : IGrainWithStringKey
+{
+    [Alias("Add")]
+    Task<long> AddAsync(long amount, OperationId id = default);
+
+    [Transaction(TransactionOption.Create), Alias("Pay")]
+    Task PayAsync(string to, long amount);
+
+    [Transaction(TransactionOption.Join), Alias("Receive")]
+    Task ReceiveAsync(long amount);
+
+    [Alias("Clear")]
+    Task ClearAsync();
+
+    /// <summary>The amount, and the site that ran the call.</summary>
+    [ReadOnly, Alias("Read")]
+    Task<(long Amount, string Site)> ReadAsync();
+}
+
+[GrainType("tests.purse"), FarReads]
+internal sealed class Purse([StrongState("purse")] IStrongState<Coins> coins, ISiteIdentity site) : Grain, IPurse
+{
+    public Task<long> AddAsync(long amount, OperationId id) => coins.UpdateAsync(now => now.Amount += amount, id);
+
+    public async Task PayAsync(string to, long amount)
+    {
+        await ReceiveAsync(-amount);
+        await GrainFactory.GetGrain<IPurse>(to).ReceiveAsync(amount);
+    }
+
+    public Task ReceiveAsync(long amount) => coins.UpdateAsync(now => now.Amount += amount);
+
+    public Task ClearAsync() => coins.ClearAsync();
+
+    public Task<(long Amount, string Site)> ReadAsync() => coins.ReadAsync(now => (now.Amount, site.Site.Value));
+}
+
+internal sealed class Coins
+{
+    public long Amount { get; set; }
+}
+
+/// <summary>What the tests of two near sites and a far one share.</summary>
+internal static class FarFixture
+{
+    public static async Task<TestSites> StartFarAsync(int silos = 1)
+    {
+        var options = Options();
+        (options.Silos, options.Settings["FarSite:Interval"], options.Settings["FarSite:LongestPause"]) =
+            (silos, "00:00:00.05", "00:00:05");
+        var sites = await TestSites.StartAsync(["a", "b", "c:far"], options: options, cancellationToken: Stop);
+        await sites["a"].InSyncAsync("ab");
+        await sites.FollowedAsync();
+        return sites;
+    }
+
+    public static IPurse Purse(this TestSite site, string key) => site.Grains.GetGrain<IPurse>(key);
+
+    public static async Task<long> AmountAsync(this TestSite site, string key) => (await site.Purse(key).ReadAsync()).Amount;
+
+    /// <summary>Waits until the far site has a cut with everything that was acknowledged before this call.</summary>
+    public static async Task FollowedAsync(this TestSites sites)
+    {
+        var (far, began) = (sites["c"], sites["c"].Clock.GetTimestamp());
+        await Until.HoldsAsync("site c to record a later cut", async () =>
+        {
+            var waited = far.Clock.GetElapsedTime(began);
+            var standing = await far.Grains.GetGrain<IFarSiteGrain>(0).GetAsync();
+            return standing.Age < waited ? null : $"{standing}";
+        });
+    }
+
+    public static void CutOffFarSite(this TestSites sites)
+    {
+        sites.Cut("a", "c");
+        sites.Cut("b", "c");
+    }
+
+    /// <summary>Kills both near sites and their arbiter.</summary>
+    public static async Task LoseCityAsync(this TestSites sites)
+    {
+        sites.World.Arbiter.OnCall = _ => ArbiterFault.Refuse;
+        await Task.WhenAll(sites["a"].KillAsync(), sites["b"].KillAsync());
+    }
+
+    /// <summary>Promotes site c as <c>operator</c> does, but without waiting for leases that nobody has.</summary>
+    public static async Task PromoteAsync(this TestSites sites)
+    {
+        await using var store = sites.OpenStore("c");
+        await new FarPromotion(sites.World.FarArbiter, sites["c"].Id, TimeSpan.Zero, TimeProvider.System)
+            .RunAsync(store, "kim", "flood", _ => { }, Stop);
+        await sites["c"].InSyncAsync("c");
+    }
+
+    public static DurableStrongStore OpenStore(this TestSites sites, string site) => DurableStrongStore.Open(
+        sites[site].Memory.ReachStore(TimeSpan.FromMinutes(1)), sites["c"].Services.GetRequiredService<SiloSettings>().Silo.ServiceId,
+        sites[site].Id, Groups, sites.World.FarArbiter, NullLogger.Instance);
+}
