@@ -2,6 +2,7 @@ using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Testing;
+using ActiveActive.Tests.Replication;
 using Microsoft.Extensions.DependencyInjection;
 using static ActiveActive.Tests.ManySites.SiteFixture;
 
@@ -17,9 +18,11 @@ public sealed class RetiredLivesTests
         options.Settings["Replication:ComparePeriod"] = "00:00:02";
         await using var sites = await TestSites.StartAsync(["a", "b"], options: options, cancellationToken: Stop);
         var (a, b) = (Runtime(sites["a"]), Runtime(sites["b"]));
-        await sites["a"].Notice().PostAsync("old", (int)Ack.Remote);
-        await sites["b"].Notice().PostAsync("new", (int)Ack.Remote);
-        var partition = b.Keys.PartitionFor(sites["b"].Notice().GetGrainId().ToString());
+        var (atA, atB) = (sites["a"].Grains.GetGrain<IWordsGrain>("x"), sites["b"].Grains.GetGrain<IWordsGrain>("x"));
+        await atA.Add("old", default, Ack.Remote);
+        await atB.Remove("old");
+        await atB.Add("new", default, Ack.Remote);
+        var partition = b.Keys.PartitionFor(atB.GetGrainId().ToString());
         await WholeAsync(sites, partition);
         var key = Assert.Single(await b.Store.ListGrainsAsync(partition, "", 2, Stop));
         var lives = (await LivesAsync(b, key)).OfSite(sites["a"].Id);
@@ -28,7 +31,7 @@ public sealed class RetiredLivesTests
         Assert.True(await b.Tombstones.RetireAsync(partition, b.Store.IncarnationOf(partition), lives, [key], Stop));
 
         await Until.AnswerAsync("site a to forget the life", () => LivesAsync(a, key), left => !left.Covers(lives));
-        Assert.Equal("new", await sites["a"].Notice().ReadAsync());
+        Assert.Equal(["new"], await atA.Read());
     }
 
     private static ReplicationRuntime Runtime(TestSite site) => site.Services.GetRequiredService<ReplicationRuntime>();
