@@ -224,9 +224,10 @@ internal sealed class OwnershipCommands
             {
                 foreach (var site in sites) stores.Add(await ConnectAsync(parsed, site.Site, arbiter, stop).ConfigureAwait(false));
                 var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
-                var repair = new PowerLossRepair(
-                    arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System)
-                { Without = skipped };
+                var repair = new PowerLossRepair(arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System)
+                {
+                    Without = skipped,
+                };
                 var groups = await repair.RunAsync(parsed.GetValue(by)!, parsed.GetValue(reason)!, _common.Screen(parsed).Line, stop)
                     .ConfigureAwait(false);
                 Report(_common.Screen(parsed), groups);
