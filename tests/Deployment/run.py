@@ -36,7 +36,7 @@ class Deployment:
         self.settings = {"COMPOSE_PROFILES": "kafka,dns", "BACKUPS": f"{folder}/backups", "SETTINGS": folder}
         # Both sites share this machine's cores, and a silo that starts under load may stall for seconds.
         with open(f"{folder}/silo.env", "w") as silo:
-            silo.write("Membership__MissedProbes=10\n")
+            silo.write("Membership__MissedProbes=8\n")
         self.printed = ""
         self.write_settings()
         engine.environment["COMPOSE_ENV_FILES"] = f"{folder}/.env"
