@@ -256,18 +256,11 @@ public abstract class ArbiterConformance
     }
 
     /// <summary>Commits, however long an election takes. For keys that only this caller writes.</summary>
-    /// <param name="arbiter">The arbiter.</param>
-    /// <param name="transaction">What to commit.</param>
-    /// <param name="supervise">Done before every attempt.</param>
-    protected static async Task<ArbiterCommit> CommitAsync(IArbiter arbiter, ArbiterTransaction transaction, Action? supervise = null)
+    protected static async Task<ArbiterCommit> CommitAsync(IArbiter arbiter, ArbiterTransaction transaction)
     {
         var isDoubtful = false;
         var commit = await UntilAsync(
-            () =>
-            {
-                supervise?.Invoke();
-                return arbiter.CommitAsync(transaction, Cancellation);
-            },
+            () => arbiter.CommitAsync(transaction, Cancellation),
             c =>
             {
                 isDoubtful |= c.Status == ArbiterCommitStatus.Unknown;

@@ -10,7 +10,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 public abstract class ArbiterCluster : IAsyncLifetime
 {
     private readonly List<IDisposable> _clients = [];
-    private readonly ChildProcess?[] _members = new ChildProcess?[3];
+    private SupervisedMember[] _members = [];
 
     /// <summary>Why there is no cluster; null when there is one.</summary>
     public string? Missing { get; protected set; }
@@ -26,7 +26,8 @@ public abstract class ArbiterCluster : IAsyncLifetime
     {
         Missing = await PrepareAsync();
         if (Missing is not null) return;
-        for (var i = 0; i < _members.Length; i++) Start(i);
+        _members = [.. Enumerable.Range(0, 3).Select(i => new SupervisedMember(() => StartProcess(i, Path.Combine(Folder, $"{i}.log"))))];
+        foreach (var member in _members) member.Start();
         await WaitUntilItAnswersAsync("start");
     }
 
@@ -39,47 +40,54 @@ public abstract class ArbiterCluster : IAsyncLifetime
         return client;
     }
 
-    public void Start(int member) => _members[member] = StartProcess(member, Path.Combine(Folder, $"{member}.log"));
+    public void Start(int member) => _members[member].Start();
 
-    public Task KillAsync(int member) => _members[member]!.KillAsync();
+    public Task KillAsync(int member) => _members[member].KillAsync();
 
     /// <summary>The last lines of what the members wrote, for a failure message.</summary>
-    public string Tails => string.Join("\n---\n", _members.Select(m => m?.Tail));
-
-    /// <summary>Starts members that have ended, as a supervisor would.</summary>
-    /// <param name="except">One that stays away; none when negative.</param>
-    public void Supervise(int except = -1)
-    {
-        for (var i = 0; i < _members.Length; i++)
-            if (i != except && _members[i]!.HasExited) Start(i);
-    }
+    public string Tails => string.Join("\n---\n", _members.Select(m => m.Process.Tail));
 
     /// <summary>Suspends or resumes a member.</summary>
-    public void Pause(int member, bool isPaused) => Posix.Signal(_members[member]!.Pid, isPaused ? PosixSignal.Stop : PosixSignal.Continue);
+    public void Pause(int member, bool isPaused) =>
+        Posix.Signal(_members[member].Process.Pid, isPaused ? PosixSignal.Stop : PosixSignal.Continue);
 
     /// <summary>Starts the members an earlier test left ended, and waits until each of the three follows a leader or leads.</summary>
     public async Task MakeWholeAsync()
     {
         if (Missing is not null) return;
-        Supervise();
-        await Until.HoldsAsync("all members to have a leader", async () =>
+        foreach (var member in _members) member.Start();
+        await WhenCaughtUpAsync("all members to have a leader", async () =>
         {
             for (var i = 0; i < _members.Length; i++)
-                if (!await AskAsync(i, HasLeaderAsync)) return $"member {i} has none: {_members[i]?.Tail}";
+                if (!await AskAsync(i, HasLeaderAsync)) return $"member {i} has none: {_members[i].Process.Tail}";
             return null;
         });
         await WaitUntilItAnswersAsync("all members have a leader");
     }
 
+    /// <summary>Waits for something that needs every member to have caught up.</summary>
+    /// <remarks>The log moves on ever more rarely, so that a slow member is not outrun.</remarks>
+    public Task WhenCaughtUpAsync(string what, Func<Task<string?>> check)
+    {
+        var (started, due) = (TimeProvider.System.GetTimestamp(), TimeSpan.FromSeconds(10));
+        return Until.HoldsAsync(what, async () =>
+        {
+            var trouble = await check();
+            if (trouble is null || TimeProvider.System.GetElapsedTime(started) < due) return trouble;
+            due *= 2;
+            await MoveLogOnAsync();
+            return trouble;
+        });
+    }
+
     /// <summary>Waits until a majority answers.</summary>
-    public async Task WaitUntilItAnswersAsync(string phase, Action? supervise = null)
+    public async Task WaitUntilItAnswersAsync(string phase)
     {
         var arbiter = Connect();
         var started = TimeProvider.System.GetTimestamp();
         string reason;
         do
         {
-            supervise?.Invoke();
             var read = await arbiter.ReadAsync(["probe"], CancellationToken.None);
             if (read.IsAvailable) return;
             reason = read.Reason;
@@ -105,7 +113,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
     {
         try
         {
-            return !_members[member]!.HasExited && await question(member);
+            return !_members[member].Process.HasExited && await question(member);
         }
         catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException)
         {
@@ -116,8 +124,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         foreach (var client in _clients) client.Dispose();
-        foreach (var member in _members)
-            if (member is not null) await member.DisposeAsync();
+        foreach (var member in _members) await member.DisposeAsync();
         Http.Dispose();
         await ReleaseAsync();
         Directory.Delete(Folder, recursive: true);
@@ -129,6 +136,9 @@ public abstract class ArbiterCluster : IAsyncLifetime
 
     /// <summary>Gives back what <see cref="PrepareAsync"/> took, once all members have ended.</summary>
     protected virtual ValueTask ReleaseAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Stands in for the calls of silos, if a member needs them to catch up.</summary>
+    protected virtual Task MoveLogOnAsync() => Task.CompletedTask;
 
     protected abstract IArbiter CreateClient();
 

@@ -37,8 +37,6 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
         killed.Value = true;
         await Until.HoldsAsync("every caller to commit again", async () =>
         {
-            // A follower of the embedded arbiter that is sent a snapshot may exit, and relies on its supervisor.
-            cluster.Supervise(except: leader);
             if (Array.Find(loops, loop => loop.IsFaulted) is { } failed) await failed;
             return resumed.All(t => t.Task.IsCompleted) ? null : $"some have not\n{cluster.Tails}";
         });
@@ -86,21 +84,20 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
 
         cluster.Start(absent);
         await cluster.KillAsync((leader + 2) % 3);
-        // This needs the member that was absent; the supervisor restarts it if its absence made it exit.
-        await PutAsync(cluster.Connect(), key, revision, 301, () => cluster.Supervise((leader + 2) % 3));
+        // This needs the member that was absent.
+        await PutAsync(cluster.Connect(), key, revision, 301);
         await cluster.KillAsync(leader);
         cluster.Start((leader + 2) % 3);
-        await cluster.WaitUntilItAnswersAsync("the member that was absent is half of the majority", () => cluster.Supervise(leader));
+        await cluster.WaitUntilItAnswersAsync("the member that was absent is half of the majority");
         var final = await ReadAsync(cluster.Connect(), key);
         cluster.Start(leader);
 
         Assert.Equal(301, final);
     }
 
-    private static async Task<ArbiterRevision> PutAsync(
-        IArbiter arbiter, string key, ArbiterRevision expected, int value, Action? supervise = null)
+    private static async Task<ArbiterRevision> PutAsync(IArbiter arbiter, string key, ArbiterRevision expected, int value)
     {
-        var commit = await CommitAsync(arbiter, ArbiterTransaction.Empty.Put(key, expected, Bytes(value)), supervise);
+        var commit = await CommitAsync(arbiter, ArbiterTransaction.Empty.Put(key, expected, Bytes(value)));
         Assert.True(commit.Status == ArbiterCommitStatus.Committed, $"write {value}: {commit}");
         return commit.Revision;
     }

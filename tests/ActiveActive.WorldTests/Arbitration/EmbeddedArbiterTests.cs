@@ -27,7 +27,7 @@ public sealed class EmbeddedArbiterTests(EmbeddedCluster cluster) : ArbiterClust
                 await CommitsAsync(random.Next(20, 300), running, $"{phase} later");
                 if (halts) cluster.Pause(member, true);
                 else await cluster.KillAsync(member);
-                await CommitsAsync(random.Next(1, 200), running, phase, member);
+                await CommitsAsync(random.Next(1, 200), running, phase);
             }
             finally
             {
@@ -36,20 +36,15 @@ public sealed class EmbeddedArbiterTests(EmbeddedCluster cluster) : ArbiterClust
             }
 
             await Task.WhenAll(running);
-            await Until.HoldsAsync($"{phase}: all members to have the same revision", async () =>
-            {
-                cluster.Supervise();
-                return await Task.WhenAll(cluster.Addresses.Select(RevisionAsync)) is var all && all.Min() >= 0
-                    && all.Distinct().Count() == 1 ? null : $"{string.Join(", ", all)}\n{cluster.Tails}";
-            });
+            cluster.Start(member);
+            await SameRevisionAsync(phase);
         }
 
-        Task CommitsAsync(long more, Task[] running, string phase, int away = -1)
+        Task CommitsAsync(long more, Task[] running, string phase)
         {
             var enough = counters.Sum(c => c.Committed) + more;
             return Until.HoldsAsync($"{phase}: {more} more commits", async () =>
             {
-                cluster.Supervise(away);
                 if (running.FirstOrDefault(r => r.IsFaulted) is { } failed) await failed;
                 return counters.Sum(c => c.Committed) >= enough
                     ? null : $"{enough - counters.Sum(c => c.Committed)} are missing: "
@@ -57,6 +52,27 @@ public sealed class EmbeddedArbiterTests(EmbeddedCluster cluster) : ArbiterClust
             });
         }
     }
+
+    /// <summary>S3. On the way the member may abort, or answer a snapshot too late.</summary>
+    [Fact]
+    public async Task Member_MissedSeveralSnapshots_CatchesUpAndFollows()
+    {
+        var arbiter = cluster.Connect();
+        var absent = (await cluster.LeaderAsync() + 1) % 3;
+        await cluster.KillAsync(absent);
+        var prefix = $"missed/{Guid.NewGuid():N}";
+        for (var i = 0; i < 300; i++) await CommitAsync(arbiter, ArbiterTransaction.Empty.Put($"{prefix}/{i}", default, default));
+
+        cluster.Start(absent);
+        await SameRevisionAsync("after the start");
+        await CommitAsync(arbiter, ArbiterTransaction.Empty.Put(prefix, default, default));
+
+        await SameRevisionAsync("after another commit");
+    }
+
+    private Task SameRevisionAsync(string phase) => cluster.WhenCaughtUpAsync($"{phase}: all members to have one revision", async () =>
+        await Task.WhenAll(cluster.Addresses.Select(RevisionAsync)) is var all && all.Min() >= 0 && all.Distinct().Count() == 1
+            ? null : $"{string.Join(", ", all)}\n{cluster.Tails}");
 
     /// <summary>What a member tells of its own register; negative when it says nothing.</summary>
     private static async Task<long> RevisionAsync(Uri member)

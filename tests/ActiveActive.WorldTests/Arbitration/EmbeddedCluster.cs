@@ -6,6 +6,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 public sealed class EmbeddedCluster : ArbiterCluster
 {
     public const string Key = "a-key-for-this-test-only";
+    private const int SnapshotEvery = 64;
     private int[] _ports = [];
     private TestAuthority? _authority;
 
@@ -24,6 +25,15 @@ public sealed class EmbeddedCluster : ArbiterCluster
         new(new EmbeddedArbiterOptions { Endpoints = [.. Addresses], Key = key, RequestTimeout = Patience }, TimeProvider.System);
 
     protected override IArbiter CreateClient() => CreateClient(Key);
+
+    /// <summary>A member whose answer to a snapshot came late refuses that snapshot from then on, and needs the next.</summary>
+    protected override async Task MoveLogOnAsync()
+    {
+        using var client = CreateClient(Key);
+        // Reads are entries too, and a snapshot is offered only once a later entry is applied.
+        for (var entry = 0; entry < SnapshotEvery + 2; entry++)
+            if (!(await client.ReadAsync(["probe"], CancellationToken.None)).IsAvailable) return;
+    }
 
     protected override async Task<bool> LeadsAsync(int member)
     {
@@ -53,7 +63,7 @@ public sealed class EmbeddedCluster : ArbiterCluster
                 $"--Arbiter:CertificateFile={certificate}",
                 $"--Arbiter:PrivateKeyFile={privateKey}",
                 $"--Arbiter:AuthorityFile={_authority.CertificateFile}",
-                "--Arbiter:SnapshotEvery=64",
+                $"--Arbiter:SnapshotEvery={SnapshotEvery}",
                 // Leaders change only when a test kills one, not on a busy machine: tests expect the outcomes of a quiet cluster.
                 "--Arbiter:LowerElectionTimeoutMilliseconds=1500",
                 "--Arbiter:UpperElectionTimeoutMilliseconds=2500",
