@@ -19,7 +19,7 @@ internal sealed class AgreedDocumentGrain(IServiceProvider services) : Grain, IA
     /// <inheritdoc/>
     public async Task<AgreedDocument> ReadAsync(long known)
     {
-        if (known > 0 && (await Arbiter.ReadAsync([Part(0)], CancellationToken.None)).RequireEntries()[0].Revision.Value == known)
+        if (known > 0 && (await Arbiter.RequireEntryAsync(Part(0), CancellationToken.None)).Revision.Value == known)
             return new AgreedDocument(known, null);
         var parts = (await Arbiter.ListAsync(Root, CancellationToken.None)).RequireEntries();
         return parts.Count == 0 ? new AgreedDocument(0, null)

@@ -10,6 +10,11 @@ internal static class ArbiterAnswers
     public static IReadOnlyList<ArbiterEntry> RequireEntries(this ArbiterRead read) => read.IsAvailable
         ? read.Entries : throw new ArbiterUnreachableException($"the arbiter does not answer: {read.Reason}");
 
+    /// <summary>Reads one key, which may be absent.</summary>
+    /// <exception cref="ArbiterUnreachableException">Read failed.</exception>
+    public static async Task<ArbiterEntry> RequireEntryAsync(this IArbiter arbiter, string key, CancellationToken cancellationToken) =>
+        (await arbiter.ReadAsync([key], cancellationToken).ConfigureAwait(false)).RequireEntries()[0];
+
     /// <summary>Whether the change was made; false if another writer won.</summary>
     /// <exception cref="ArbiterUnreachableException">It was not made, because the arbiter does not answer.</exception>
     /// <exception cref="OutcomeUnknownException">Nobody knows whether it was made.</exception>

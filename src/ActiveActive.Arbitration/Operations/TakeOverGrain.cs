@@ -19,7 +19,7 @@ internal sealed class TakeOverGrain(IServiceProvider services) : Grain, ITakeOve
         if (rule is not { Lost: not null, Origin: not null })
             throw new InvalidRequestException(nameof(rule), "a rule names the lost sites and its origin.");
         if (_arbiter is null) throw new ArbiterUnreachableException("the silos of this site have no arbiter.");
-        var before = (await _arbiter.ReadAsync([OwnershipKeys.TakeOvers], CancellationToken.None)).RequireEntries()[0];
+        var before = await _arbiter.RequireEntryAsync(OwnershipKeys.TakeOvers, CancellationToken.None);
         if (before.Exists && OwnershipRecords.DecodeTakeOvers(before.Value.Span) is { } known && !rule.IsNewerThan(known)) return;
         var made = await _arbiter.CommitAsync(
             ArbiterTransaction.Empty.Put(OwnershipKeys.TakeOvers, before.Revision, OwnershipRecords.Encode(rule)), CancellationToken.None);

@@ -23,7 +23,7 @@ internal sealed partial class SiteAdmission(OwnershipEngine engine, IArbiter arb
         try
         {
             var listed = await engine.Sites.ListAsync(cancellationToken).ConfigureAwait(false);
-            if (engine.Options.FarSite.IsNone && listed.Authority is { IsCopy: true, State: not AuthorityState.City } replaced)
+            if (engine.Options.FarSite.IsNone && listed.Authority is { IsAtReplacedArbiter: true } replaced)
                 throw new StrongStateSetupException(
                     $"site {replaced.Site} was promoted, and its arbiter decides now: set FarSite:Site and FarSite:Endpoints.");
             engine.Sites.OnListed(listed.Sites);
@@ -64,8 +64,7 @@ internal sealed partial class SiteAdmission(OwnershipEngine engine, IArbiter arb
     public async Task CheckFormerFollowerAsync(IStrongStore store, CancellationToken cancellationToken)
     {
         if (engine.Options.FarSite == engine.Site || !_hasFollowed) return;
-        var mark = (await arbiter.ReadAsync([OwnershipKeys.Follower(engine.Site)], cancellationToken).ConfigureAwait(false))
-            .RequireEntries()[0];
+        var mark = await arbiter.RequireEntryAsync(OwnershipKeys.Follower(engine.Site), cancellationToken).ConfigureAwait(false);
         var life = await store.ProbeAsync(engine.Silo, cancellationToken).ConfigureAwait(false);
         if (!mark.Exists || StoreNumbers.Of(life) != 0) return;
         if (Encoding.UTF8.GetString(mark.Value.Span) == life)

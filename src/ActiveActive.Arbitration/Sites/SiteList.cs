@@ -96,8 +96,8 @@ internal sealed class SiteList(OwnershipEngine engine, IArbiter arbiter) : ISite
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
-            var read = await arbiter.ReadAsync([OwnershipKeys.Removal(site)], CancellationToken.None).ConfigureAwait(false);
-            if (change(read.RequireEntries()[0]) is { } transaction
+            var mark = await arbiter.RequireEntryAsync(OwnershipKeys.Removal(site), CancellationToken.None).ConfigureAwait(false);
+            if (change(mark) is { } transaction
                 && !(await arbiter.CommitAsync(transaction, CancellationToken.None).ConfigureAwait(false)).RequireKnown()) continue;
             await engine.Locator.RefreshAsync().ConfigureAwait(false);
             return;

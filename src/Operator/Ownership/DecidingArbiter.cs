@@ -31,7 +31,7 @@ internal sealed class DecidingArbiter(PatientArbiter arbiter) : IArbiter, IDispo
         if (_isChecked) return await read().ConfigureAwait(false);
         var mark = await arbiter.ReadAsync([OwnershipKeys.Authority], cancellationToken).ConfigureAwait(false);
         if (!mark.IsAvailable) return mark;
-        if (Authority.In(mark.Entries[0]) is { IsCopy: true, State: not AuthorityState.City } replaced)
+        if (Authority.In(mark.Entries[0]) is { IsAtReplacedArbiter: true } replaced)
             throw new ConflictException(
                 $"site {replaced.Site} was promoted: name its arbiter with --arbiter, or run 'operator far return'.");
         _isChecked = true;

@@ -31,6 +31,10 @@ internal sealed record Authority(long Generation, AuthorityState State)
     /// <summary>Whether this is the copy at the city's arbiter.</summary>
     public bool IsCopy { get; init; }
 
+    /// <summary>Whether the arbiter that has this record is the city's, and no longer decides.</summary>
+    [JsonIgnore]
+    public bool IsAtReplacedArbiter => IsCopy && State != AuthorityState.City;
+
     /// <exception cref="JsonException">Malformed input.</exception>
     public static Authority In(ArbiterEntry entry) => entry.Exists ? Decode(entry.Value.Span) : Initial;
 

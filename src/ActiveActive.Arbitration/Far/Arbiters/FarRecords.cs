@@ -12,7 +12,7 @@ internal sealed class FarRecords(IArbiter far)
     public async Task<FarState> ReadAsync(CancellationToken cancellationToken)
     {
         // In this order: no cut is recorded once a promotion has begun.
-        var authority = (await far.ReadAsync([OwnershipKeys.Authority], cancellationToken).ConfigureAwait(false)).RequireEntries()[0];
+        var authority = await far.RequireEntryAsync(OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
         var parts = (await far.ListAsync(CutPrefix, cancellationToken).ConfigureAwait(false)).RequireEntries();
         return new(Authority.In(authority), parts.Count == 0 ? null : FarCut.Decode([.. parts.SelectMany(part => part.Value.ToArray())]))
         {

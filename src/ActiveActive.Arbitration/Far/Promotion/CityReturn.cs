@@ -39,14 +39,14 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
         {
             await WhenRefilledAsync(sites, cancellationToken).ConfigureAwait(false);
             // Strong state must not stop for an arbiter that is not there.
-            await ReadAsync(arbiters.City, OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
+            await arbiters.City.RequireEntryAsync(OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
             state = await _records.WriteAsync(state, state.Authority.Next(AuthorityState.Returning), cancellationToken)
                 .ConfigureAwait(false);
         }
 
         progress("moving the groups to the city's arbiter");
         if (!await FarRecords.TryCopyToAsync(arbiters.City, state.Authority).ConfigureAwait(false))
-            await ReadAsync(arbiters.City, OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
+            await arbiters.City.RequireEntryAsync(OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
         var listing = (await arbiters.Far.ListAsync(OwnershipKeys.Root, cancellationToken).ConfigureAwait(false)).RequireEntries();
         await FarStore.ForEachAsync(
             listing.Where(entry => OwnershipKeys.TryParseGroup(entry.Key, out _)),
@@ -56,7 +56,7 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
             if (OwnershipKeys.TryParseSession(entry.Key, out _, out _)) await EndAsync(entry.Key, cancellationToken).ConfigureAwait(false);
         progress($"waiting {leaseSpan.TotalSeconds:0.0} s for the last lease");
         var leases = Task.Delay(leaseSpan, time, cancellationToken);
-        var mark = await ReadAsync(arbiters.City, OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
+        var mark = await arbiters.City.RequireEntryAsync(OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false);
         await ArbiterMirror.CopyAsync(arbiters.Far, arbiters.City, mark.Revision, withGroups: false, cancellationToken)
             .ConfigureAwait(false);
         state = await _records.WriteAsync(state, state.Cut! with { Groups = [] }, cancellationToken).ConfigureAwait(false);
@@ -64,9 +64,6 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
         state = await _records.WriteAsync(state, state.Authority.Next(AuthorityState.City), cancellationToken).ConfigureAwait(false);
         await FarRecords.TryCopyToAsync(arbiters.City, state.Authority).ConfigureAwait(false);
     }
-
-    private static async Task<ArbiterEntry> ReadAsync(IArbiter arbiter, string key, CancellationToken cancellationToken) =>
-        (await arbiter.ReadAsync([key], cancellationToken).ConfigureAwait(false)).RequireEntries()[0];
 
     private static async Task<bool> TryPutAsync(IArbiter arbiter, ArbiterEntry over, GroupRecord record, CancellationToken stop) =>
         (await arbiter.CommitAsync(ArbiterTransaction.Empty.Put(over.Key, over.Revision, OwnershipRecords.Encode(record)), stop)
@@ -91,8 +88,8 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
-            var (atFar, atCity) = (await ReadAsync(arbiters.Far, key, cancellationToken).ConfigureAwait(false),
-                await ReadAsync(arbiters.City, key, cancellationToken).ConfigureAwait(false));
+            var (atFar, atCity) = (await arbiters.Far.RequireEntryAsync(key, cancellationToken).ConfigureAwait(false),
+                await arbiters.City.RequireEntryAsync(key, cancellationToken).ConfigureAwait(false));
             var record = OwnershipRecords.DecodeGroup(atFar.Value.Span);
             if (OwnershipRepair.IsClosed(record))
             {
@@ -117,7 +114,7 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
     private async Task EndAsync(string key, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
-            if (await ReadAsync(arbiters.Far, key, cancellationToken).ConfigureAwait(false) is not { Exists: true } session
+            if (await arbiters.Far.RequireEntryAsync(key, cancellationToken).ConfigureAwait(false) is not { Exists: true } session
                 || OwnershipRepair.End(session) is not { } end
                 || (await arbiters.Far.CommitAsync(end, cancellationToken).ConfigureAwait(false)).RequireKnown()) return;
         throw new ConflictException($"{key} keeps changing: run the command again.");
