@@ -206,19 +206,20 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Lasting);
         await RunAsync(repair, partition, peer, "lasting", cancellationToken);
         care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
-        if (repair.Comparison.Differences > 0)
-        {
-            LogLasting(logger, partition, peer, repair.Comparison.Differences);
-            // No merge repairs a grain that remembers a life which only the other site has retired.
-            await runtime.Tombstones.LearnAsync(partition, peer, cancellationToken);
-        }
-
+        if (repair.Comparison.Differences > 0) LogLasting(logger, partition, peer, repair.Comparison.Differences);
         // Not awaited: it may wait long for its budget, and missing data must not wait with it.
         if (care.Scrubbing.IsCompleted) care.Scrubbing = ScrubAsync(partition, peer, care.NextInspected(), cancellationToken);
-        if (await AskShippedAsync(partition, peer, cancellationToken) is not { } shipped
-            || !care.Tail.IsOverdue(shipped, inbox.AppliedOf(shipped.Incarnation), runtime.Time.GetElapsedTime(0))) return;
-        LogOverdue(logger, partition, peer);
-        await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
+        if (await AskShippedAsync(partition, peer, cancellationToken) is { } shipped
+            && care.Tail.IsOverdue(shipped, inbox.AppliedOf(shipped.Incarnation), runtime.Time.GetElapsedTime(0)))
+        {
+            LogOverdue(logger, partition, peer);
+            await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
+        }
+        else if (repair.Comparison.Differences > 0)
+        {
+            // No merge repairs a grain that remembers a life which only the other site has retired. Receiving learns them too.
+            await runtime.Tombstones.LearnAsync(partition, peer, cancellationToken);
+        }
     }
 
     private async Task ScrubAsync(int partition, SiteId peer, int bucket, CancellationToken cancellationToken)

@@ -1,0 +1,89 @@
+using ActiveActive.Replication;
+using ActiveActive.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Metadata;
+using static ActiveActive.Tests.ManySites.SiteFixture;
+
+namespace ActiveActive.Tests.ManySites;
+
+/// <summary>S15: what all sites shared is imported once, whichever sites come later.</summary>
+public sealed class LateSiteImportTests
+{
+    private static readonly GrainType OneType = GrainType.Create("tests.visits");
+
+    private Type _release = typeof(SharedVisits);
+
+    [Fact]
+    public async Task SharedState_WasImportedBeforeASiteCame_IsNotCountedAgain()
+    {
+        var options = Options();
+        options.Settings["Sharing:Default"] = "Strong";
+        // The site that sorts first is the one whose import includes the shared state.
+        await using var sites = await TestSites.StartAsync(["b", "c"], later: ["a"], Configure, options, Stop);
+        var (a, b, c) = (sites["a"], sites["b"], sites["c"]);
+        Assert.Equal(1, await VisitAsync(b));
+        _release = typeof(ReplicatedVisits);
+        await RestartAsync(sites, [b, c]);
+        Assert.Equal(2, await VisitAsync(b));
+
+        await RestartAsync(sites, sites.All);
+        await a.StartAsync(Stop);
+        foreach (var site in sites.All) await site.InSyncAsync("abc");
+        await Until.TrueAsync("site b to list site a", () => b.Services.GetRequiredService<ISiteList>().HasIncluded(a.Id));
+        await b.Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+
+        Assert.Equal(3, await VisitAsync(b));
+    }
+
+    private static Task<int> VisitAsync(TestSite site) => site.Grains.GetGrain<IVisits>(GrainId.Create(OneType, "x")).AddAsync();
+
+    private static async Task RestartAsync(TestSites sites, IReadOnlyList<TestSite> known)
+    {
+        foreach (var site in known) site.Memory.Others = [.. known.Where(other => other != site).Select(other => other.Id)];
+        foreach (var site in new[] { sites["b"], sites["c"] })
+        {
+            await site.ReplaceSiloAsync(0, $"{site.Id}-1", Stop);
+            await site.InSyncAsync("bc");
+        }
+    }
+
+    private void Configure(ISiloBuilder silo) =>
+        silo.AddMemoryGrainStorage("db").Services.Insert(0, ServiceDescriptor.Singleton<IGrainTypeProvider>(new Release(_release)));
+
+    /// <summary>Gives one class after another the same grain type, as the releases of one class have.</summary>
+    private sealed class Release(Type current) : IGrainTypeProvider
+    {
+        public bool TryGetGrainType(Type type, out GrainType grainType)
+        {
+            grainType = OneType;
+            return type == current;
+        }
+    }
+}
+
+[Alias("tests.IVisits")]
+public interface IVisits : IGrainWithStringKey
+{
+    [Alias("Add")]
+    Task<int> AddAsync();
+}
+
+internal sealed class VisitCount
+{
+    [AddsUp]
+    public int Count { get; set; }
+}
+
+internal abstract class Visits(IPersistentState<VisitCount> visits) : Grain, IVisits
+{
+    public async Task<int> AddAsync()
+    {
+        visits.State.Count++;
+        await visits.WriteStateAsync();
+        return visits.State.Count;
+    }
+}
+
+internal sealed class SharedVisits([PersistentState("visits", "db")] IPersistentState<VisitCount> visits) : Visits(visits);
+
+internal sealed class ReplicatedVisits([ReplicatedState("visits", ImportFrom = "db")] IPersistentState<VisitCount> visits) : Visits(visits);
