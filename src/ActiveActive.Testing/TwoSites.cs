@@ -25,6 +25,8 @@ public sealed class TwoSites : IAsyncDisposable
     /// <summary>The other.</summary>
     public TestSite B => _sites.All[1];
 
+    internal TestSites Sites => _sites;
+
     /// <summary>Starts both sites, empty.</summary>
     /// <param name="configure">Configures each silo as the application does in production.</param>
     /// <param name="options">Options for both sites.</param>

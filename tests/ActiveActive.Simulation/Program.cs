@@ -15,7 +15,7 @@ var root = new RootCommand(
     StrongCommand.Create(),
     ReplicatedCommand.Create(),
     TransactionsCommand.Create(),
-    SitesCommand.Create("sites", "Whole silos of two sites in memory, with both kinds of state.", SitesSimulation.RunAsync),
+    SitesCommand.Create("sites", "Whole silos in memory, with both kinds of state.", SitesSimulation.RunAsync),
     SitesCommand.Create("events", "The same with publishers, subscribers and journals.", EventsSimulation.RunAsync),
     YearCommand.Create(),
     ProgramJudge.CreateCommand(),

@@ -8,7 +8,7 @@ using Orleans.Configuration;
 namespace ActiveActive.Simulation.Events;
 
 /// <summary>
-/// Publishers, subscribers and journals in two in-process sites under a seeded schedule. Checks S16 to S19 at the end. Every fourth seed
+/// Publishers, subscribers and journals in in-process sites under a seeded schedule. Checks S16 to S19 at the end. Every fourth seed
 /// has only planned handovers, during which no call may fail and no event may come twice.
 /// </summary>
 public sealed class EventsSimulation : IDisposable
@@ -23,13 +23,17 @@ public sealed class EventsSimulation : IDisposable
     private readonly ConcurrentQueue<Exception> _failures = [];
     private readonly SemaphoreSlim _calls = new(0);
     private readonly SemaphoreSlim _answers = new(0);
-    private readonly TwoSites _sites;
+    private readonly TestSites _sites;
     private readonly int _seed;
 
-    private EventsSimulation(TwoSites sites, int seed) => (_sites, _seed) = (sites, seed);
+    private EventsSimulation(TestSites sites, int seed) => (_sites, _seed) = (sites, seed);
 
-    /// <inheritdoc cref="SitesSimulation.RunAsync(int, Action{string}, CancellationToken)"/>
-    public static async Task<SitesResult> RunAsync(int seed, Action<string>? trace = null, CancellationToken cancellationToken = default)
+    /// <summary>The site through which the recorders are subscribed and read.</summary>
+    private TestSite Judge => _sites.All[^1];
+
+    /// <inheritdoc cref="SitesSimulation.RunAsync(int, string[], Action{string}, CancellationToken)"/>
+    public static async Task<SitesResult> RunAsync(
+        int seed, string[] ids, Action<string>? trace = null, CancellationToken cancellationToken = default)
     {
         using var log = trace is null ? null : new SiloLog();
         var options = new TwoSitesOptions { Seed = seed, Log = log };
@@ -39,7 +43,7 @@ public sealed class EventsSimulation : IDisposable
         foreach (var key in IsPlanned(seed) ? ["Strong:LeaseDuration", "Strong:TransactionTimeout", "Silo:ShutdownTimeout"] : (string[])[])
             options.Settings[key] = "00:03:00";
         if (IsPlanned(seed)) options.Settings["Strong:PeerSilence"] = options.Settings["Strong:DeactivationTimeout"] = "00:01:00";
-        await using var sites = await TwoSites.StartAsync(Configure, options, cancellationToken);
+        await using var sites = await TestSites.StartAsync(ids, Configure, options, cancellationToken);
         using var simulation = new EventsSimulation(sites, seed);
         return await simulation.RunAsync(trace, cancellationToken);
     }
@@ -65,14 +69,14 @@ public sealed class EventsSimulation : IDisposable
 
     private async Task<SitesResult> RunAsync(Action<string>? trace, CancellationToken cancellationToken)
     {
-        for (var key = 0; key < Keys; key++) await RecorderOf(_sites.B.Grains, "explicit", key).SubscribeAsync();
+        for (var key = 0; key < Keys; key++) await RecorderOf(Judge.Grains, "explicit", key).SubscribeAsync();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task[] publishers = [.. Enumerable.Range(0, Publishers).Select(one => Task.Run(() => SendAsync(one, ending.Token), ending.Token))];
         // Each run with faults loses a site, and goes on until the other has taken over.
-        SitesStep[] loss = [new(SitesFault.Kill, true, 0, 12), .. Enumerable.Repeat(new SitesStep(SitesFault.Skip, false, 0.04, 12), 5)];
+        SitesStep[] loss = [new(SitesFault.Kill, 0, 1, 0, 12), .. Enumerable.Repeat(new SitesStep(SitesFault.Skip, 1, 0, 0.04, 12), 5)];
         // One of each kind: a second store could be lost before the first loss is noticed.
-        var further = SitesSchedule.Of(_seed).DistinctBy(step => step.Fault).Take(5);
-        foreach (var step in (SitesStep[])[new(SitesFault.Heal, false, 0, 120), .. loss, .. further])
+        var further = SitesSchedule.Of(_seed, _sites.All.Count).DistinctBy(step => step.Fault).Take(5);
+        foreach (var step in (SitesStep[])[new(SitesFault.Heal, 1, 0, 0, 120), .. loss, .. further])
         {
             trace?.Invoke($"{step}");
             _calls.Release(step.Calls + Publishers);
@@ -92,10 +96,14 @@ public sealed class EventsSimulation : IDisposable
     private async Task BreakAsync(SitesStep step, CancellationToken cancellationToken)
     {
         await (step.Fault == SitesFault.LoseStore ? _sites.RejoinAsync(cancellationToken) : _sites.ApplyAsync(step, cancellationToken));
-        if (step.Fault == SitesFault.LoseStore) (step.InA ? _sites.A : _sites.B).LoseStore();
+        if (step.Fault == SitesFault.LoseStore) _sites.All[step.Site].LoseStore();
     }
 
-    private Task MoveAsync(int group) => _sites.MoveAsync(group, _sites.A.Serves(group) ? _sites.B : _sites.A, LastResort);
+    private Task MoveAsync(int group)
+    {
+        var near = _sites.Near();
+        return _sites.MoveAsync(group, near[(Array.FindIndex(near, site => site.Serves(group)) + 1) % near.Length], LastResort);
+    }
 
     private async Task SendAsync(int publisher, CancellationToken ending)
     {
@@ -108,7 +116,7 @@ public sealed class EventsSimulation : IDisposable
             var outcomes = _sent.GetOrAdd((key, IsPublished: way > 1), _ => []);
             try
             {
-                var site = !_sites.A.IsRunning || (_sites.B.IsRunning && random.Next(2) == 0) ? _sites.B : _sites.A;
+                var site = _sites.All.Running(from: random.Next(_sites.All.Count)) ?? Judge;
                 await (way switch
                 {
                     < 2 => RecorderOf(site.Grains, "called", key).SendAsync(item, RecorderOf(site.Grains, "addressed", key)),
@@ -116,7 +124,7 @@ public sealed class EventsSimulation : IDisposable
                     2 => RecorderOf(site.Grains, "implicit", key).PublishAsync(item),
                     _ => site.Services.GetRequiredService<IClusterClient>().GetStreamProvider(Recorder.Streams)
                         .GetStream<Padded>(StreamId.Create(Recorder.Streams, $"{key}")).OnNextAsync(item),
-                }).WaitAsync(IsPlanned(_seed) ? LastResort : TimeSpan.FromSeconds(10), _sites.B.Clock, CancellationToken.None);
+                }).WaitAsync(IsPlanned(_seed) ? LastResort : TimeSpan.FromSeconds(10), Judge.Clock, CancellationToken.None);
                 outcomes[item.Event] = CallOutcome.Applied;
             }
             catch (Exception error) when (error is not OutOfMemoryException)
@@ -148,9 +156,9 @@ public sealed class EventsSimulation : IDisposable
     {
         try
         {
-            var (log, state) = await RecorderOf(_sites.B.Grains, kind, key).ReadAsync();
+            var (log, state) = await RecorderOf(Judge.Grains, kind, key).ReadAsync();
             if (!log.SequenceEqual(state)) return "its state is not that of its events";
-            var committed = kind == "addressed" ? (await RecorderOf(_sites.B.Grains, "called", key).ReadAsync()).Log : log;
+            var committed = kind == "addressed" ? (await RecorderOf(Judge.Grains, "called", key).ReadAsync()).Log : log;
             return EventChecker.FindAnomaly(sent, log, mayRepeat)
                 ?? (log.SequenceEqual(committed) ? null : "lost or invented: its events are not those of its publisher");
         }

@@ -51,18 +51,21 @@ internal static class JudgedSites
 
     public static bool Serves(this TestSite site, int group) => site.Find(group) is { IsServedHere: true };
 
-    /// <summary>Hands a group over, unless it is there, and waits until it is served there with both stores in sync.</summary>
-    public static async Task MoveAsync(this TwoSites sites, int group, TestSite to, TimeSpan patience)
+    public static Task MoveAsync(this TwoSites sites, int group, TestSite to, TimeSpan patience) =>
+        sites.Sites.MoveAsync(group, to, patience);
+
+    /// <summary>Hands a group over, unless it is there, and waits until it is served there with all stores in sync.</summary>
+    public static async Task MoveAsync(this TestSites sites, int group, TestSite to, TimeSpan patience)
     {
-        var (from, watch) = (to == sites.A ? sites.B : sites.A, Stopwatch.StartNew());
+        var watch = Stopwatch.StartNew();
         ActiveActiveException? refusal = null;
-        while (to.Find(group) is not { IsServedHere: true, InSync.Count: 2 })
+        while (!sites.ServesWhole(to, group))
         {
             if (watch.Elapsed > patience)
                 throw new TimeoutException($"moving group {group}: expected it in sync in site {to.Id}, found {to.Find(group)}.", refusal);
             try
             {
-                if (from.Find(group) is { IsServedHere: true, InSync.Count: 2 })
+                if (sites.All.FirstOrDefault(site => site != to && sites.ServesWhole(site, group)) is { } from)
                     await from.Grains.GetGrain<IStrongGroupGrain>(group).HandOverAsync(to.Id);
             }
             catch (ActiveActiveException error) when (error.Outcome == CallOutcome.NotApplied)

@@ -22,39 +22,53 @@ internal enum SitesFault
 
 /// <summary>One fault.</summary>
 /// <param name="Fault">What breaks.</param>
-/// <param name="InA">In which site, where it is one's own.</param>
+/// <param name="Site">The number of the site that it breaks in.</param>
+/// <param name="Other">That of another: the far end of a network, or the site that goes on running.</param>
 /// <param name="Amount">How much of it, from 0 to 1.</param>
 /// <param name="Calls">How many calls are answered before the next.</param>
-internal readonly record struct SitesStep(SitesFault Fault, bool InA, double Amount, int Calls)
+internal readonly record struct SitesStep(SitesFault Fault, int Site, int Other, double Amount, int Calls)
 {
-    public override string ToString() => $"{Fault} {(InA ? "a" : "b")} {Amount:f2}, then {Calls} calls";
+    public override string ToString() => $"{Fault} {(char)('a' + Site)} (other: {(char)('a' + Other)}) {Amount:f2}, then {Calls} calls";
 }
 
 /// <summary>The faults of one run, in order, determined by the seed.</summary>
 internal static class SitesSchedule
 {
-    public static IReadOnlyList<SitesStep> Of(int seed)
+    public static IReadOnlyList<SitesStep> Of(int seed, int sites)
     {
         var random = new Random(seed);
         return [.. Enumerable.Range(0, 12).Select(_ =>
-            new SitesStep(
-                (SitesFault)random.Next((int)SitesFault.LoseStore + 1), random.Next(2) == 0, random.NextDouble(), random.Next(10, 60)))];
+        {
+            var (fault, site) = ((SitesFault)random.Next((int)SitesFault.LoseStore + 1), random.Next(sites));
+            var other = (site + (sites > 2 ? random.Next(1, sites) : 1)) % sites;
+            return new SitesStep(fault, site, other, random.NextDouble(), random.Next(10, 60));
+        })];
     }
 
+    /// <summary>The site in another city; null if all are near.</summary>
+    public static TestSite? Far(this TestSites sites) =>
+        sites.All.FirstOrDefault(site => site.Settings.GetValueOrDefault("FarSite:Site") == site.Id.Value);
+
+    public static TestSite[] Near(this TestSites sites) => [.. sites.All.Where(site => site != sites.Far())];
+
+    /// <summary>The first site that runs, counting from a number; null between the end of one and the start of another.</summary>
+    public static TestSite? Running(this IReadOnlyList<TestSite> sites, int from) =>
+        sites.Select((_, i) => sites[(from + i) % sites.Count]).FirstOrDefault(site => site.IsRunning);
+
     /// <summary>Injects the fault. One site always runs, and a store with the only copy of something is never lost.</summary>
-    public static async Task ApplyAsync(this TwoSites sites, SitesStep step, CancellationToken cancellationToken)
+    public static async Task ApplyAsync(this TestSites sites, SitesStep step, CancellationToken cancellationToken)
     {
-        var (site, other) = step.InA ? (sites.A, sites.B) : (sites.B, sites.A);
+        var (site, other) = (sites.All[step.Site], sites.All[step.Other]);
         switch (step.Fault)
         {
             case SitesFault.Cut:
-                sites.Cut();
+                sites.Cut(site.Id.Value, other.Id.Value);
                 break;
             case SitesFault.Slow:
-                sites.Delay(TimeSpan.FromMilliseconds(100 * step.Amount));
+                sites.Delay(site.Id.Value, other.Id.Value, TimeSpan.FromMilliseconds(100 * step.Amount));
                 break;
             case SitesFault.Lossy:
-                sites.Lose(step.Amount / 3);
+                sites.Lose(site.Id.Value, other.Id.Value, step.Amount / 3);
                 break;
             case SitesFault.Heal:
                 sites.Heal();
@@ -83,8 +97,8 @@ internal static class SitesSchedule
         }
     }
 
-    /// <summary>Restarts both sites, removes all faults, and waits for convergence.</summary>
-    public static async Task CalmAsync(this TwoSites sites, CancellationToken cancellationToken)
+    /// <summary>Restarts all sites, removes all faults, and waits for convergence.</summary>
+    public static async Task CalmAsync(this TestSites sites, CancellationToken cancellationToken)
     {
         await sites.RejoinAsync(cancellationToken);
         await sites.SettledAsync(cancellationToken);
@@ -92,19 +106,23 @@ internal static class SitesSchedule
     }
 
     /// <summary>The same for strong state alone. Asks the holders: a site that has just started knows of no group yet.</summary>
-    public static async Task RejoinAsync(this TwoSites sites, CancellationToken cancellationToken)
+    public static async Task RejoinAsync(this TestSites sites, CancellationToken cancellationToken)
     {
         sites.Heal();
-        await Task.WhenAll(sites.A.StartAsync(cancellationToken), sites.B.StartAsync(cancellationToken));
-        var groups = sites.A.Services.GetRequiredService<IGroupOwnership>().Groups;
+        await Task.WhenAll(sites.All.Select(site => site.StartAsync(cancellationToken)));
+        var groups = sites.All[0].Services.GetRequiredService<IGroupOwnership>().Groups;
         for (var waited = 0; !Enumerable.Range(0, groups).All(IsWhole); await sites.PassAsync(TimeSpan.FromSeconds(1)))
             if (waited++ == 600) throw new TimeoutException("expected all groups served and in sync, with no fault left.");
 
-        bool IsWhole(int group) => Array.Exists([sites.A, sites.B], site => site.Find(group) is { IsServedHere: true, InSync.Count: 2 });
+        bool IsWhole(int group) => sites.All.Any(site => sites.ServesWhole(site, group));
     }
 
+    /// <summary>Whether a site serves a group, with every near store in sync.</summary>
+    public static bool ServesWhole(this TestSites sites, TestSite site, int group) =>
+        site.Find(group) is { IsServedHere: true } found && found.InSync.Count == sites.Near().Length;
+
     /// <summary>Advances time and lets the silos do what is due.</summary>
-    public static async Task PassAsync(this TwoSites sites, TimeSpan time)
+    public static async Task PassAsync(this TestSites sites, TimeSpan time)
     {
         sites.Advance(time);
         await Task.Delay(time / 5);

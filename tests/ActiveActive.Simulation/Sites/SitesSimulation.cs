@@ -10,18 +10,20 @@ namespace ActiveActive.Simulation.Sites;
 public sealed record SitesResult(int Seed, int Calls, int Failed, string? Violation);
 
 /// <summary>
-/// Runs production silos in two in-process sites under a seeded fault schedule, while clients use both kinds of state. Checks G1, G2 and
-/// S1 to S5 at the end. Runs of one seed differ slightly because of threads.
+/// Runs production silos in in-process sites under a seeded fault schedule, while clients use both kinds of state. Checks G1, G2 and
+/// S1 to S5 at the end, and then a far site with <see cref="LostCity"/>. Runs of one seed differ slightly because of threads.
 /// </summary>
 public sealed class SitesSimulation : IDisposable
 {
+    internal const int Groups = 8;
+
     private const int Keys = 3;
     private const int CallersOfASite = 3;
 
     /// <summary>A call that takes longer counts as unanswered: the silo that had it may be gone.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    private readonly TwoSites _sites;
+    private readonly TestSites _sites;
     private readonly int _seed;
     private readonly CallHistory _tills = new();
     private readonly long[] _added = new long[Keys];
@@ -30,17 +32,19 @@ public sealed class SitesSimulation : IDisposable
     private int _calls;
     private int _failed;
 
-    private SitesSimulation(TwoSites sites, int seed) => (_sites, _seed) = (sites, seed);
+    private SitesSimulation(TestSites sites, int seed) => (_sites, _seed) = (sites, seed);
 
     /// <summary>Runs one schedule.</summary>
     /// <param name="seed">Decides what breaks.</param>
+    /// <param name="ids">The sites.</param>
     /// <param name="trace">Is told of each step; null for nobody.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<SitesResult> RunAsync(int seed, Action<string>? trace = null, CancellationToken cancellationToken = default)
+    public static async Task<SitesResult> RunAsync(
+        int seed, string[] ids, Action<string>? trace = null, CancellationToken cancellationToken = default)
     {
         using var log = trace is null ? null : new SiloLog();
-        await using var sites = await TwoSites.StartAsync(
-            options: new TwoSitesOptions { Seed = seed, Settings = { ["Strong:Groups"] = "8" }, Log = log },
+        await using var sites = await TestSites.StartAsync(
+            ids, options: new TwoSitesOptions { Seed = seed, Settings = { ["Strong:Groups"] = $"{Groups}" }, Log = log },
             cancellationToken: cancellationToken);
         using var simulation = new SitesSimulation(sites, seed);
         return await simulation.RunAsync(trace, cancellationToken);
@@ -51,9 +55,9 @@ public sealed class SitesSimulation : IDisposable
     private async Task<SitesResult> RunAsync(Action<string>? trace, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] callers = [.. Enumerable.Range(0, 2 * CallersOfASite)
+        Task[] callers = [.. Enumerable.Range(0, _sites.All.Count * CallersOfASite)
             .Select(caller => Task.Run(() => CallAsync(caller, ending.Token), cancellationToken))];
-        foreach (var step in SitesSchedule.Of(_seed))
+        foreach (var step in SitesSchedule.Of(_seed, _sites.All.Count))
         {
             trace?.Invoke($"{step}");
             await _sites.ApplyAsync(step, cancellationToken);
@@ -63,7 +67,18 @@ public sealed class SitesSimulation : IDisposable
         await ending.CancelAsync();
         await Task.WhenAll(callers);
         await _sites.CalmAsync(cancellationToken);
-        return new SitesResult(_seed, _calls, _failed, await FindViolationAsync());
+        var violation = await FindViolationAsync();
+        if (violation is null && _sites.Far() is { } far) violation = await FindViolationAfterPromotionAsync(far, trace, cancellationToken);
+        return new SitesResult(_seed, _calls, _failed, violation);
+    }
+
+    /// <summary>The tills were last written before a cut, so the promoted site must have all of their history.</summary>
+    private async Task<string?> FindViolationAfterPromotionAsync(TestSite far, Action<string>? trace, CancellationToken cancellationToken)
+    {
+        if (await new LostCity(_sites, far, trace).FindViolationAsync(_seed, cancellationToken) is { } violation) return violation;
+        for (var key = 0; key < Keys; key++)
+            if (await ReadTillAsync(far, key) is { } reason) return $"till {key} is not served by the promoted site: {reason}";
+        return _tills.FindAnomaly();
     }
 
     private async Task CallAsync(int caller, CancellationToken ending)
@@ -72,7 +87,7 @@ public sealed class SitesSimulation : IDisposable
         for (var number = 0; !ending.IsCancellationRequested; number++)
         {
             var (key, id) = (random.Next(Keys), OperationId.Parse($"{_seed}-{caller}-{number}"));
-            if (GrainsFor(caller) is not { } grains) continue;
+            if (_sites.All.Running(from: caller / CallersOfASite)?.Grains is not { } grains) continue;
             var isDone = random.Next(3) switch
             {
                 0 => await RaiseAsync(grains, key, id),
@@ -82,13 +97,6 @@ public sealed class SitesSimulation : IDisposable
             Interlocked.Increment(ref isDone ? ref _calls : ref _failed);
             _progress.Release();
         }
-    }
-
-    /// <summary>The grains of the caller's own site, or of the other while that one does not run.</summary>
-    private IGrainFactory? GrainsFor(int caller)
-    {
-        var (own, other) = caller < CallersOfASite ? (_sites.A, _sites.B) : (_sites.B, _sites.A);
-        return own.IsRunning ? own.Grains : other.IsRunning ? other.Grains : null;
     }
 
     private async Task<bool> RaiseAsync(IGrainFactory grains, int key, OperationId id)
@@ -153,11 +161,12 @@ public sealed class SitesSimulation : IDisposable
     {
         for (var key = 0; key < Keys; key++)
         {
-            var (a, b) = (await ReadTallyAsync(_sites.A, key), await ReadTallyAsync(_sites.B, key));
-            if (a != b) return $"G2: tally {key} is {a} in site a and {b} in site b, and nothing is under way.";
-            if (a < _added[key] || a > _added[key] + _perhapsAdded[key])
-                return $"G1: tally {key} is {a}, and {_added[key]} were acknowledged, of {_perhapsAdded[key]} more nobody knows.";
-            foreach (var site in new[] { _sites.A, _sites.B })
+            var tallies = await Task.WhenAll(_sites.All.Select(site => ReadTallyAsync(site, key)));
+            if (tallies.Distinct().ToArray() is not [var sum])
+                return $"G2: the sites have {string.Join(", ", tallies)} for tally {key}, and nothing is under way.";
+            if (sum < _added[key] || sum > _added[key] + _perhapsAdded[key])
+                return $"G1: tally {key} is {sum}, and {_added[key]} were acknowledged, of {_perhapsAdded[key]} more nobody knows.";
+            foreach (var site in _sites.All)
                 if (await ReadTillAsync(site, key) is { } reason)
                     return $"till {key} is not served in site {site.Id}, and nothing is broken: {reason}";
         }

@@ -7,7 +7,7 @@ public sealed class EventsSimulationTests
 {
     [Fact]
     public async Task Schedule_OfPlannedHandovers_FailsNoCallAndRepeatsNoEvent() =>
-        Assert.Null((await EventsSimulation.RunAsync(seed: 4, cancellationToken: TestContext.Current.CancellationToken)).Violation);
+        Assert.Null((await EventsSimulation.RunAsync(4, ["a", "b"], cancellationToken: TestContext.Current.CancellationToken)).Violation);
 
     [Theory]
     [InlineData("03", false, null)]
