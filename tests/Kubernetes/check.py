@@ -2,6 +2,7 @@
 """Has a real API server check all that the chart makes, and tries values that cannot work. Takes a minute; cluster.py says what it needs."""
 import glob
 import os
+import re
 import sys
 
 from cluster import Cluster, alone, run, say
@@ -24,6 +25,10 @@ REFUSED = {
     "--set sites.b.siteLink={http://b:8443}": "does not match pattern '^https:",
     "--set-json arbiter.endpoints=[]": "arbiter.endpoints: client addresses of all etcd members",
     "--set arbiter.endpoints={etcd:2379}": "does not match pattern '^https?:",
+    "--set farSite.site=b": "farSite.endpoints: client addresses of all members of the far site's own etcd",
+    "--set farSite.site=c,farSite.endpoints={http://far:2379}": "farSite.site: the one of `sites` that is in another city; defined sites: a, b",
+    "--set farSite.endpoints={http://far:2379}": "farSite.site: the one of `sites`",
+    "--set farSite.site=b,groups.createdBy=b": "groups.createdBy: a near site",
     "--set image.tag=": "image.tag: the tag you pushed them with",
     "--set silo.replica=3": "additional properties 'replica' not allowed",
     "--set silo.replicas=three": "got string, want integer",
@@ -32,13 +37,25 @@ REFUSED = {
 }
 
 
+def check_far_site() -> list[str]:
+    """Every silo knows the far site, and the first near one creates the groups, on the near stores."""
+    problems = []
+    for site in "abc":
+        made = run("helm", "template", "shop", CHART, *PLAIN, "--values", f"{HERE}/values/far-site.yaml", "--set", f"site={site}")
+        found = (re.findall(r"--store=(\w+)=", made), re.findall(r'name: "?FarSite__(\w+)', made))
+        wanted = (["b", "c"] if site == "b" else [], ["Endpoints__0", "Endpoints__1", "Endpoints__2", "Site"])
+        if (found[0], sorted(found[1])) != wanted:
+            problems.append(f"with a far site, site {site} should have the stores and settings {wanted}: {found}")
+    return problems
+
+
 def main(folder: str) -> int:
     cluster = Cluster(folder)
     run("kubectl", "create", "--filename", f"{HERE}/resources.yaml")
     cluster.until("the API server knows the kinds of operators", lambda: "podmonitors" in run("kubectl", "api-resources"))
     problems = []
     for path in sorted(glob.glob(f"{HERE}/values/*.yaml")):
-        for site in ("a", "b", "c") if path.endswith("three-sites.yaml") else ("a", "b"):
+        for site in ("a", "b", "c") if path.endswith(("three-sites.yaml", "far-site.yaml")) else ("a", "b"):
             values, objects = [*PLAIN, "--values", path, "--set", f"site={site}"], f"{folder}/objects/{os.path.basename(path)}/{site}"
             try:
                 run("helm", "lint", "--strict", CHART, *values)
@@ -51,6 +68,7 @@ def main(folder: str) -> int:
         if wanted not in (answer := run("helm", "template", "shop", CHART, *PLAIN, *options.split(" ", 1), check=False)):
             problems.append(f"{options} should be refused with \"{wanted}\": {answer}")
     say(f"{len(REFUSED)} mistakes were tried")
+    problems += check_far_site()
     problems += check_credentials(cluster)
     say("each pod's files and variables were compared with its settings")
     problems += check_lost_node(cluster)

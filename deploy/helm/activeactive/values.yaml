@@ -36,6 +36,12 @@ arbiter:
   certificateFile: ""
   privateKeyFile: ""
 
+# One of `sites` that is in another city (docs/far-site.md). No strong write waits for it. Give every release the same values.
+farSite:
+  site: ""
+  # Client addresses of all members of its own etcd, in its city. It takes the credentials of `arbiter`.
+  endpoints: []
+
 # Environment variables for all pods, each a string or secret, e.g. SQL_PASSWORD: { secret: sql, key: password }, or OTEL_EXPORTER_OTLP_ENDPOINT: http://traces:4317
 # Gateways do not get those that only a `store` or a `hub` refers to. Other credentials of silos belong in silo.env.
 env: {}
@@ -139,7 +145,7 @@ gateway:
 groups:
   # Number of groups. Fixed for the life of the data.
   count: 64
-  # The site whose release creates them on install, before its silos start. Default: the first of `sites`. All sites' stores must be up by then.
+  # The site whose release creates them on install, before its silos start. Default: the first near one of `sites`. Their stores must be up by then.
   createdBy: ""
   image: activeactive-operator
   # What the job needs beyond what silos get, such as the password file of the other site's store.

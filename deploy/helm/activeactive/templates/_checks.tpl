@@ -2,6 +2,7 @@
 {{- define "activeactive.check" -}}
 {{- $missing := list }}
 {{- $sites := .Values.sites }}
+{{- $far := (.Values.farSite).site | default "" }}
 {{- if not $sites }}
 {{- $missing = append $missing "sites: each site's services, keyed by site id; see values.yaml" }}
 {{- end }}
@@ -14,7 +15,7 @@
 {{- if not $site.sql }}
 {{- $missing = append $missing (printf "sites.%s.sql: connection string of the site's PostgreSQL, e.g. Host=sql-%s;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)" $id $id) }}
 {{- end }}
-{{- if and (not $site.store) (or (eq $id $.Values.site) (include "activeactive.makesGroups" $)) }}
+{{- if and (not $site.store) (or (eq $id $.Values.site) (and (ne $id $far) (include "activeactive.makesGroups" $))) }}
 {{- $missing = append $missing (printf "sites.%s.store: connection string of the site's Redis or PostgreSQL, e.g. store-%s:6379,password=$(STORE_PASSWORD)" $id $id) }}
 {{- end }}
 {{- if not $site.hub }}
@@ -27,6 +28,15 @@
 {{- if not .Values.arbiter.endpoints }}
 {{- $missing = append $missing "arbiter.endpoints: client addresses of all etcd members, e.g. [http://etcd-a:2379, http://etcd-b:2379, http://etcd-w:2379]" }}
 {{- end }}
+{{- if and (or $far (.Values.farSite).endpoints) (not (hasKey $sites $far)) }}
+{{- $missing = append $missing (printf "farSite.site: the one of `sites` that is in another city; defined sites: %s" (keys $sites | sortAlpha | join ", ")) }}
+{{- end }}
+{{- if and $far (not .Values.farSite.endpoints) }}
+{{- $missing = append $missing "farSite.endpoints: client addresses of all members of the far site's own etcd" }}
+{{- end }}
+{{- if and $far (eq $far .Values.groups.createdBy) }}
+{{- $missing = append $missing "groups.createdBy: a near site; the far one has no part in creating the groups" }}
+{{- end }}
 {{- if not .Values.image.registry }}
 {{- $missing = append $missing "image.registry: the registry you pushed the images to, e.g. registry.example/shop" }}
 {{- end }}
@@ -38,5 +48,6 @@
 
 {{/* Not empty when this release creates the strong state groups. */}}
 {{- define "activeactive.makesGroups" -}}
-{{- if eq .Values.site (.Values.groups.createdBy | default (keys .Values.sites | sortAlpha | first)) }}yes{{ end }}
+{{- $near := without (keys .Values.sites) ((.Values.farSite).site | default "") }}
+{{- if eq .Values.site (.Values.groups.createdBy | default ($near | sortAlpha | first)) }}yes{{ end }}
 {{- end }}

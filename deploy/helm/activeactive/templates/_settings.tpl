@@ -33,6 +33,12 @@ SiteLink__Peers__{{ $id }}__{{ $index }}: {{ toJson $address }}
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with (.Values.farSite).site }}
+FarSite__Site: {{ toJson . }}
+{{- range $index, $address := $.Values.farSite.endpoints }}
+FarSite__Endpoints__{{ $index }}: {{ toJson $address }}
+{{- end }}
+{{- end }}
 Arbiter__Kind: etcd
 {{- range $key, $value := .Values.arbiter }}
 {{- if eq $key "endpoints" }}

@@ -36,7 +36,7 @@ spec:
             {{- end }}
             {{- end }}
             {{- $stores := dict }}
-            {{- range $id, $site := .Values.sites }}
+            {{- range $id, $site := omit .Values.sites ((.Values.farSite).site | default "") }}
             {{- $_ := set $stores (printf "STORE_%s" $id) $site.store }}
             - --store={{ $id }}=$STORE_{{ $id }}
             {{- end }}
