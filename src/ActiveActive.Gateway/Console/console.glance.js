@@ -81,7 +81,8 @@ function cityRow() {
   if (far.isPromoted) return h('li', null, h('strong', null, 'The city'), pill(`${siteName(far.site)} is promoted`, 'warn'));
   const writes = `${far.isComplete ? 'at most' : 'at least'} ${plural(far.lostWrites, 'strong write')}`;
   const [standing, tone] = farStanding(far);
-  return h('li', null, h('strong', null, 'The whole city'), pill(writes, far.isComplete ? tone : 'warn'),
+  const lossTone = !far.isComplete || tone === 'warn' ? 'warn' : far.lostWrites > 0 ? 'plain' : 'up';
+  return h('li', null, h('strong', null, 'The whole city'), pill(writes, lossTone),
     muted([`${siteName(far.site)}: ${standing}`, far.trouble].filter(Boolean).join('; ')));
 }
 

@@ -55,6 +55,19 @@ pageTest('FrontPage_WithWritesToLoseAndFailedCalls_HasNoGreenBesideThem', async 
   await shows(card(page, 'What is wrong'), /Start it again[^]*calls go to site a/);
 });
 
+pageTest('FrontPage_WithAFarSite_SaysWhatTheCityWouldLoseWithoutGreen', async page => {
+  const far = { site: 'c', isPromoted: false, fenced: [], behindMs: 300, lostWrites: 17, isComplete: true };
+  await pretend(page, 'admin/ownership', ownership => { ownership.far = far; });
+  const city = card(page, LOSS).getByRole('listitem').filter({ hasText: 'city' });
+
+  await shows(city, /The whole city\s+at most 17 strong writes\s+site C: far site, 300 ms behind/);
+  assert.equal(await city.locator('.pill.up').count(), 0);
+  Object.assign(far, { isComplete: false, behindMs: null });
+  await shows(city.locator('.pill.warn'), /at least 17 strong writes/);
+  far.isPromoted = true;
+  await shows(city, /site C is promoted/);
+});
+
 pageTest('FrontPage_WhenTheGatewayIsAway_SaysSoAndOffersNothing', async page => {
   await shows(card(page, 'Strong state'), new RegExp(`${(await admin('GET', 'ownership')).groups.length} groups`));
 
