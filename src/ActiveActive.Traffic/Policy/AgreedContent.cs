@@ -57,7 +57,7 @@ internal sealed class AgreedContent(IMultiClusterClient clusters, string name, T
             }
             catch (TimeoutException)
             {
-                trouble ??= $"site {site.Site} does not answer";
+                trouble ??= $"no answer came through site {site.Site}";
             }
             catch (ArgumentException)
             {

@@ -45,10 +45,14 @@ internal static class FarCommands
             ? $"the far site {far.Site} has a consistent copy of strong state from {Seconds(behind)} ago"
             : $"the far site {far.Site} is not known to have a consistent copy of strong state";
         if (far.Trouble is { } trouble) yield return $"it does not follow now: {trouble}";
-        yield return "if the city died now, " + (far.IsComplete
-            ? $"at most {far.LostWrites} strong writes would be lost"
-                + (far.LostWrites > 0 ? $", all of the last {Seconds(far.LostMs)}" : "")
-            : $"every later strong write would be lost; the owners that answer know of {far.LostWrites}");
+        yield return "if the city died now, " + far switch
+        {
+            { IsComplete: true, LostWrites: 0 } => "no strong write would be lost",
+            { IsComplete: true } => $"at most {far.LostWrites} strong writes would be lost, all of the last {Seconds(far.LostMs)}",
+            { LostWrites: 0 } => "every later strong write would be lost; how many there are is not known",
+            _ => $"every later strong write would be lost; the owners that answer know of {far.LostWrites}",
+        };
+        if (far is { Trouble: not null, BehindMs: not null }) yield return $"if the city is lost: operator far promote {far.Site}";
     }
 
     private static string Seconds(long milliseconds) => string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 1000.0:0.0} s");

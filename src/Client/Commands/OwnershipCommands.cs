@@ -58,8 +58,8 @@ internal static class OwnershipCommands
                 var owner = parsed.GetValue(back) ? "the site they prefer" : $"site {moves.To}";
                 console.WriteLine(string.Create(
                     CultureInfo.InvariantCulture, $"{moves.Items.Count(m => m.Moved)} of {moves.Items.Count} groups are owned by {owner}"));
-                foreach (var stayed in moves.Items.Where(m => !m.Moved))
-                    console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"group {stayed.Group} stayed: {stayed.Detail}"));
+                foreach (var stayed in moves.Items.Where(m => !m.Moved).GroupBy(m => m.Detail, m => m.Group))
+                    console.WriteLine($"{(stayed.Count() == 1 ? "group" : "groups")} {string.Join(", ", stayed)} stayed: {stayed.Key}");
             });
             return moves.Items.All(m => m.Moved) ? ClientProgram.Ok : ClientProgram.Failed;
         });

@@ -18,7 +18,7 @@ internal sealed class ShopCommands
     private readonly Option<string?> _session = new("--session")
     { Description = "session token from an earlier call, to read that call's writes", HelpName = "TOKEN", Recursive = true };
     private readonly Option<GivenTime?> _staleness =
-        Durations.Option("--max-staleness", "maximum staleness of replicated state", unit: "ms").ForSubcommands();
+        Durations.Option("--max-staleness", "maximum staleness of replicated state, or of a far copy", unit: "ms").ForSubcommands();
     private readonly Option<bool> _duplicate = new("--allow-duplicate")
     { Description = "allow a replicated write to be retried in the other site", Recursive = true };
 

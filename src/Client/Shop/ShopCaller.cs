@@ -269,6 +269,7 @@ internal sealed class ShopCaller : IDisposable
         /// <summary>Where attempts may have been applied. Null is any site: a gateway need not route to its own.</summary>
         private readonly List<string?> _inDoubtAt = [];
         private string? _lastSite;
+        private string? _lastAnswer;
 
         public int Attempts { get; set; }
 
@@ -281,6 +282,7 @@ internal sealed class ShopCaller : IDisposable
         public void Add(AttemptResult failed, string? site)
         {
             (LastDetail, _lastSite) = (failed.Detail, site);
+            if (failed.Status is not null) _lastAnswer = failed.Detail;
             if (failed.Outcome != CallOutcome.NotApplied) _inDoubtAt.Add(site);
         }
 
@@ -295,6 +297,8 @@ internal sealed class ShopCaller : IDisposable
             var message = MayBeApplied && last.Outcome == CallOutcome.NotApplied
                 ? $"{last.Detail} An earlier sending may have been applied."
                 : last.Detail;
+            // Which gateway was tried last is chance, and one that answered knows more.
+            if (last.Status is null && _lastAnswer is not null) message += $" An earlier sending was answered: {_lastAnswer}";
             return new ShopCallException(slug, outcome, message, last.Status, last.Field, Attempts, last.Cause) { Site = _lastSite };
         }
     }

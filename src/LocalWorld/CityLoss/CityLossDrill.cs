@@ -97,6 +97,8 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
         await world.WholeAsync(abort);
         voice.Say($"{lost["writes"]} writes to {lost["states"]} states are listed as lost");
         voice.Say(Text($"the city has strong state back, and site {_far} follows, after {time.GetElapsedTime(began).TotalSeconds:0.0} s"));
+        // An operator who cannot tell whether it has ended runs it again, and that must succeed.
+        await OperatorRun.FarAsync(world.Plan, ["return", "--lost-writes", lostFile], abort);
     }
 
     private IEnumerable<string> FindUnlisted(long[][] kept, string lostFile)

@@ -20,7 +20,10 @@ internal static class SitesOption
         option.Validators.Add(result =>
         {
             if (Split(result.GetValueOrDefault<string>()) is not { } sites) return;
-            var problem = sites.Count(IsFar) > 1 ? "only one site can be far." : LocalSites.FindProblem([.. sites.Select(NameIn)]);
+            var problem = sites.Count(IsFar) > 1 ? "only one site can be far."
+                : sites.FirstOrDefault(site => NameIn(site).Contains(':', StringComparison.Ordinal)) is { } odd
+                    ? $"'{odd}': only '{LocalSites.Far}' can follow a site's name."
+                    : LocalSites.FindProblem([.. sites.Select(NameIn)]);
             if (problem is not null) result.AddError($"--sites: {problem}");
         });
         return option;

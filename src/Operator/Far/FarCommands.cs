@@ -34,7 +34,8 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
         await using var logs = await StoredGroupLogs.ConnectAsync(store, arbiter: null, stop).ConfigureAwait(false);
         if ((await logs.ReadAsync(new(0), stop).ConfigureAwait(false)).Incarnation != cut.Incarnation)
             throw new ConflictException(
-                $"the store that was given for site {store.Site} is not the far site's, or has lost its data: nothing was changed.");
+                $"site {store.Site} is not the far site, or its store has lost its data: nothing was changed. "
+                + "'client far status' names the far site.");
     }
 
     private Command Promote()
@@ -100,6 +101,9 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
         {
             var (screen, given, skipped) = (common.Screen(parsed), access(parsed), OwnershipCommands.SitesIn(parsed, without));
             using var far = OpenFar(parsed);
+            var records = await new FarRecords(far).ReadAsync(stop).ConfigureAwait(false);
+            if (records.Authority is { Generation: > 0, State: AuthorityState.City })
+                return Show(null, "the city has strong state already: nothing was changed");
             using var city = given.ConnectPlain(common.Timeout(parsed));
             var back = new CityReturn(new(city, far), leaseSpan(parsed), screen.Line, TimeProvider.System);
             var state = await back.LookAsync(stop).ConfigureAwait(false);
@@ -120,11 +124,14 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
             else screen.Line("an earlier run has listed the lost writes");
 
             await back.FinishAsync(state, [.. sites.Select(set => set.Site)], stop).ConfigureAwait(false);
-            screen.Show(
-                new { lost },
-                console =>
-                    console.Write($"the city serves strong state within seconds, and site {state.Authority.Site} follows it again\n"));
-            return ClientProgram.Ok;
+            return Show(lost, $"within seconds the city serves strong state, and site {state.Authority.Site} follows it again. "
+                + "Then 'client ownership move --back' gives each group to the site that it prefers");
+
+            int Show(LostWritesFile.Summary? listed, string text)
+            {
+                screen.Show(new { lost = listed }, console => console.Write($"{text}\n"));
+                return ClientProgram.Ok;
+            }
         });
         return command;
     }

@@ -19,9 +19,7 @@ internal static class LostWritesFile
         var stores = new Dictionary<SiteId, ShardedStrongStore>();
         try
         {
-            foreach (var site in sites)
-                stores[site.Site] = (await (site with { Needed = StoreDurability.PowerLoss }).ReadAsync(far, cancellationToken)
-                    .ConfigureAwait(false)).OpenStrong(promoted.Cut!.Groups.Count, far);
+            foreach (var site in sites) stores[site.Site] = await OpenAsync(site, far, promoted, cancellationToken).ConfigureAwait(false);
             var lost = new LostWrites(stores.ToDictionary(store => store.Key, IStrongStore (store) => store.Value), promoted);
             var states = await WriteAsync($"{path}.partial", lost.ListAsync(cancellationToken)).ConfigureAwait(false);
             File.Move($"{path}.partial", path);
@@ -35,6 +33,21 @@ internal static class LostWritesFile
         {
             foreach (var store in stores.Values) await store.DisposeAsync().ConfigureAwait(false);
             if (File.Exists($"{path}.partial")) File.Delete($"{path}.partial");
+        }
+    }
+
+    private static async Task<ShardedStrongStore> OpenAsync(StoreSet site, IArbiter far, FarState promoted, CancellationToken stop)
+    {
+        try
+        {
+            return (await (site with { Needed = StoreDurability.PowerLoss }).ReadAsync(far, stop).ConfigureAwait(false))
+                .OpenStrong(promoted.Cut!.Groups.Count, far);
+        }
+        catch (SiteUnavailableException error)
+        {
+            throw new SiteUnavailableException(
+                $"the store of site {site.Site} does not answer. Start it, correct --store, or add --without {site.Site} if it does not "
+                + $"return. Nothing was changed. Cause: {error.Message}", error);
         }
     }
 

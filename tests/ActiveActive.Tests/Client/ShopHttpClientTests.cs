@@ -45,6 +45,22 @@ public sealed class ShopHttpClientTests
     }
 
     [Fact]
+    public async Task Read_LastGatewayUnreachable_SaysWhatAnotherAnswered()
+    {
+        await using var stub = await StubShop.StartAsync();
+        stub.Before = async (http, _) =>
+        {
+            await StubShop.ProblemAsync(http, 503, ErrorSlugs.SiteUnavailable, "not-applied");
+            return true;
+        };
+        using var shop = Client(new GatewayAddress(stub.Url), new GatewayAddress(Dead));
+
+        var failure = await Assert.ThrowsAsync<ShopCallException>(() => shop.GetCartAsync("c"));
+
+        Assert.Matches("cannot be reached: .* An earlier sending was answered: .", failure.Message);
+    }
+
+    [Fact]
     public async Task Write_AnswerLost_IsRepeatedWithItsKeyAtItsSiteAndTakesEffectOnce()
     {
         await using var stub = await StubShop.StartAsync();

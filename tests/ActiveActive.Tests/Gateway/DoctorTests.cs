@@ -28,6 +28,17 @@ public sealed class DoctorTests
         Assert.Contains("Strong:ResultRetention", finding.Remedy, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("arbiter-a", "1 of 3 members of the arbiter is missing: arbiter-a")]
+    [InlineData("far-arbiter", "the far site's arbiter is missing")]
+    public void Arbiters_OfTheCityAndOfAFarSite_AreCountedApart(string missing, string what)
+    {
+        string[] names = ["arbiter-a", "arbiter-b", "arbiter-c", "far-arbiter"];
+        var world = new WorldDocument { Arbiters = [.. names.Select(name => Process(name, "c", name == missing ? "down" : "up"))] };
+
+        Assert.Equal(what, Assert.Single(Diagnosis.Of(World() with { World = world })).What);
+    }
+
     [Fact]
     public void ASiteIsLost_IsTheOnlyFinding()
     {

@@ -215,10 +215,15 @@ internal static class Diagnosis
                     { Process = process.Name }, found);
             }
 
-        WorldProcess[] arbiters = [.. world.Arbiters.Where(p => MissingParts.IsMissing(p, world))];
+        var isFar = world.Arbiters.ToLookup(member => member.Name == "far-arbiter");
+        foreach (var far in isFar[true].Where(p => MissingParts.IsMissing(p, world)))
+            yield return WithItsEnd(
+                new(Sign.ArbitersDown, far.Site, "the far site's arbiter is missing",
+                    "restart it: without it that site records no cut, and cannot be promoted") { Process = far.Name }, found);
+        WorldProcess[] arbiters = [.. isFar[false].Where(p => MissingParts.IsMissing(p, world))];
         if (arbiters.Length > 0)
             yield return WithItsEnd(
-                new(Sign.ArbitersDown, "", $"{arbiters.Length} of {world.Arbiters.Count} members of the arbiter "
+                new(Sign.ArbitersDown, "", $"{arbiters.Length} of {isFar[false].Count()} members of the arbiter "
                     + $"{(arbiters.Length == 1 ? "is" : "are")} missing: {string.Join(", ", arbiters.Select(m => m.Name))}",
                     "restart them: without a majority strong state stops")
                 { Process = arbiters[0].Name }, found);
