@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using ActiveActive.Replication;
+using ActiveActive.Silo.Import;
 using ActiveActive.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
@@ -11,10 +13,11 @@ public sealed class LateSiteImportTests
 {
     private static readonly GrainType OneType = GrainType.Create("tests.visits");
 
+    private readonly ConcurrentQueue<(string Site, bool HasState)> _imports = [];
     private Type _release = typeof(SharedVisits);
 
     [Fact]
-    public async Task SharedState_WasImportedBeforeASiteCame_IsNotCountedAgain()
+    public async Task SharedState_WasImportedBeforeASiteCame_IsNotImportedAgain()
     {
         var options = Options();
         options.Settings["Sharing:Default"] = "Strong";
@@ -33,6 +36,7 @@ public sealed class LateSiteImportTests
         await b.Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
 
         Assert.Equal(3, await VisitAsync(b));
+        Assert.Equal([("a", false), ("b", true), ("c", false)], _imports.Distinct().Order());
     }
 
     private static Task<int> VisitAsync(TestSite site) => site.Grains.GetGrain<IVisits>(GrainId.Create(OneType, "x")).AddAsync();
@@ -47,8 +51,24 @@ public sealed class LateSiteImportTests
         }
     }
 
-    private void Configure(ISiloBuilder silo) =>
+    private void Configure(ISiloBuilder silo)
+    {
         silo.AddMemoryGrainStorage("db").Services.Insert(0, ServiceDescriptor.Singleton<IGrainTypeProvider>(new Release(_release)));
+        silo.Services.AddSingleton<IFormerStates>(services => new Watched(services.GetRequiredService<FormerStates>(), _imports));
+    }
+
+    /// <summary>Notes what each site had: a second import of the same value does not show in the merged state.</summary>
+    private sealed class Watched(IFormerStates former, ConcurrentQueue<(string, bool)> imports) : IFormerStates
+    {
+        public IReadOnlyList<SiteId> Sites => former.Sites;
+
+        public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class
+        {
+            var state = await former.ReadAsync<T>(site, from, grain, withShared);
+            imports.Enqueue((site.Value, state is not null));
+            return state;
+        }
+    }
 
     /// <summary>Gives one class after another the same grain type, as the releases of one class have.</summary>
     private sealed class Release(Type current) : IGrainTypeProvider
