@@ -219,7 +219,8 @@ internal static class Diagnosis
         foreach (var far in isFar[true].Where(p => MissingParts.IsMissing(p, world)))
             yield return WithItsEnd(
                 new(Sign.ArbitersDown, far.Site, "the far site's arbiter is missing",
-                    "restart it: without it that site records no cut, and cannot be promoted") { Process = far.Name }, found);
+                    "restart it: without it that site records no cut, and cannot be promoted")
+                { Process = far.Name }, found);
         WorldProcess[] arbiters = [.. isFar[false].Where(p => MissingParts.IsMissing(p, world))];
         if (arbiters.Length > 0)
             yield return WithItsEnd(
