@@ -1,4 +1,8 @@
 using System.Collections.Concurrent;
+using Xunit.Sdk;
+using Xunit.v3;
+
+[assembly: TestPipelineStartup(typeof(ActiveActive.Tests.TestFolder.Cleanup))]
 
 namespace ActiveActive.Tests;
 
@@ -7,10 +11,7 @@ internal static class TestFolder
 {
     private static readonly ConcurrentBag<string> Created = [];
 
-    // Not an assembly fixture: other fixtures may still use their folders when that is disposed.
-    static TestFolder() => AppDomain.CurrentDomain.ProcessExit += (_, _) => DeleteAll();
-
-    /// <summary>An empty folder, deleted when the test program exits. A fixture that writes much deletes it sooner.</summary>
+    /// <summary>An empty folder, deleted after the last test. A fixture that writes much deletes it sooner.</summary>
     public static string Create()
     {
         var folder = Directory.CreateTempSubdirectory("aa-test-").FullName;
@@ -27,7 +28,7 @@ internal static class TestFolder
         return folder;
     }
 
-    private static void DeleteAll()
+    public static void DeleteAll()
     {
         foreach (var folder in Created.Where(Directory.Exists))
             try
@@ -38,5 +39,18 @@ internal static class TestFolder
             {
                 Console.Error.WriteLine($"{folder} is left behind: {error.Message}");
             }
+    }
+
+    /// <summary>Runs after the assembly fixtures, which may use their folders until they are disposed.</summary>
+    /// <remarks>Not as the process exits: xunit fails a run that takes long to exit, and deleting waits for the disk.</remarks>
+    internal sealed class Cleanup : ITestPipelineStartup
+    {
+        public ValueTask StartAsync(IMessageSink diagnosticMessageSink) => default;
+
+        public ValueTask StopAsync()
+        {
+            DeleteAll();
+            return default;
+        }
     }
 }

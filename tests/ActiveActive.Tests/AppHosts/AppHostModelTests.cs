@@ -8,11 +8,13 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace ActiveActive.Tests.AppHosts;
 
 /// <summary>The app host's model of its two sites. The launcher's plan is built in this process; nothing is started.</summary>
-public sealed class AppHostModelTests
+public sealed class AppHostModelTests : IDisposable
 {
     private readonly string _folder = TestFolder.CreateForWorld();
     private readonly IDistributedApplicationBuilder _builder =
         DistributedApplication.CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true });
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
     public void TwoSites_WithSilosAndGateways_AreBelowTheirName()

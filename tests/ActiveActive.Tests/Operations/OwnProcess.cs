@@ -44,5 +44,9 @@ internal static class OwnProcess
             Console.Error.WriteLine(error);
             return 1;
         }
+        finally
+        {
+            TestFolder.DeleteAll();
+        }
     }
 }
