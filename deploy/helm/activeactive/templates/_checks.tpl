@@ -2,7 +2,7 @@
 {{- define "activeactive.check" -}}
 {{- $missing := list }}
 {{- $sites := .Values.sites }}
-{{- $far := (.Values.farSite).site | default "" }}
+{{- $far := include "activeactive.farSite" . }}
 {{- if not $sites }}
 {{- $missing = append $missing "sites: each site's services, keyed by site id; see values.yaml" }}
 {{- end }}
@@ -48,6 +48,6 @@
 
 {{/* Not empty when this release creates the strong state groups. */}}
 {{- define "activeactive.makesGroups" -}}
-{{- $near := without (keys .Values.sites) ((.Values.farSite).site | default "") }}
+{{- $near := without (keys .Values.sites) (include "activeactive.farSite" .) }}
 {{- if eq .Values.site (.Values.groups.createdBy | default ($near | sortAlpha | first)) }}yes{{ end }}
 {{- end }}

@@ -16,6 +16,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 site: {{ .Values.site }}
 {{- end }}
 
+{{/* The far site's id; empty if there is none. An upgrade with --reuse-values may have no `farSite` at all. */}}
+{{- define "activeactive.farSite" -}}
+{{ (.Values.farSite).site | default "" }}
+{{- end }}
+
 {{/* The URL scheme of all listeners. An upgrade with --reuse-values may have no `tls` at all. */}}
 {{- define "activeactive.scheme" -}}
 {{ if (.Values.tls).enabled }}https{{ else }}http{{ end }}

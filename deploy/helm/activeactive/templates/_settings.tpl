@@ -33,7 +33,7 @@ SiteLink__Peers__{{ $id }}__{{ $index }}: {{ toJson $address }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- with (.Values.farSite).site }}
+{{- with include "activeactive.farSite" . }}
 FarSite__Site: {{ toJson . }}
 {{- range $index, $address := $.Values.farSite.endpoints }}
 FarSite__Endpoints__{{ $index }}: {{ toJson $address }}

@@ -36,7 +36,7 @@ spec:
             {{- end }}
             {{- end }}
             {{- $stores := dict }}
-            {{- range $id, $site := omit .Values.sites ((.Values.farSite).site | default "") }}
+            {{- range $id, $site := omit .Values.sites (include "activeactive.farSite" .) }}
             {{- $_ := set $stores (printf "STORE_%s" $id) $site.store }}
             - --store={{ $id }}=$STORE_{{ $id }}
             {{- end }}
