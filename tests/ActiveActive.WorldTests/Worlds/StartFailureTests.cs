@@ -64,6 +64,9 @@ public sealed class StartFailureTests : IDisposable
     [InlineData("--profile", "cloud")]
     [InlineData("--port", "70000")]
     [InlineData("--start-within", "1,5")]
+    [InlineData("--sites", "a,b,a")]
+    [InlineData("--sites", "a,b,c:farr")]
+    [InlineData("--sites", "a,b:far,c:far")]
     [InlineData("--no-such-option", "1")]
     public async Task Option_IsNotLegal_IsRefused(string option, string value)
     {
