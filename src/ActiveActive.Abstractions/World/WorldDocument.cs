@@ -62,6 +62,9 @@ public sealed record WorldSite
 /// <summary>One process of the world.</summary>
 public sealed record WorldProcess
 {
+    /// <summary>The <see cref="Name"/> of the far site's arbiter, which is no member of the city's.</summary>
+    internal const string FarArbiter = "far-arbiter";
+
     /// <summary>Id of its site; empty for a process of no site, such as the arbiter's witness.</summary>
     public string Site { get; init; } = "";
 

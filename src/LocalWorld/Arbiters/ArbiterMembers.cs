@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.Planning;
+using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Arbiters;
 
@@ -57,7 +58,7 @@ internal sealed class ArbiterMembers
         var peer = (File.Exists(file) ? Read(file) : Draw(file, [site], port)).GetValueOrDefault(site)
             ?? throw Unusable(file, $"it does not name the member {site}.");
         plan.FarArbiter = plan.TakeUrl();
-        return [new Member(site, site, peer, plan.FarArbiter, Path.Combine(folder, site)) { Process = "far-arbiter" }];
+        return [new Member(site, site, peer, plan.FarArbiter, Path.Combine(folder, site)) { Process = WorldProcess.FarArbiter }];
     }
 
     private static Dictionary<string, IPEndPoint> Draw(string file, string[] names, int port)

@@ -101,12 +101,10 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
         {
             var (screen, given, skipped) = (common.Screen(parsed), access(parsed), OwnershipCommands.SitesIn(parsed, without));
             using var far = OpenFar(parsed);
-            var records = await new FarRecords(far).ReadAsync(stop).ConfigureAwait(false);
-            if (records.Authority is { Generation: > 0, State: AuthorityState.City })
-                return Show(null, "the city has strong state already: nothing was changed");
             using var city = given.ConnectPlain(common.Timeout(parsed));
             var back = new CityReturn(new(city, far), leaseSpan(parsed), screen.Line, TimeProvider.System);
-            var state = await back.LookAsync(stop).ConfigureAwait(false);
+            if (await back.LookAsync(stop).ConfigureAwait(false) is not { } state)
+                return Show(null, "the city has strong state already: nothing was changed");
             StoreSet[] sites = [.. given.AllStores().Where(set => set.Site.Value != state.Authority.Site && !skipped.Contains(set.Site))];
             if (state.Authority.Fenced.Except([.. sites.Select(set => set.Site), .. skipped]).ToArray() is [var lacking, ..])
                 throw new UsageException(

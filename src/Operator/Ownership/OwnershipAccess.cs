@@ -4,6 +4,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
 using ActiveActive.Operator.Stores;
 using ActiveActive.Store;
+using ActiveActive.World;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Operator.Ownership;
@@ -11,9 +12,6 @@ namespace ActiveActive.Operator.Ownership;
 /// <summary>Finds the arbiter and the stores: from the operator's options, or else from a local world's <c>world.json</c>.</summary>
 internal sealed class OwnershipAccess
 {
-    /// <summary>The process of a local world that is the far site's arbiter.</summary>
-    private const string FarArbiter = "far-arbiter";
-
     /// <summary>Addresses of the arbiter's members.</summary>
     public IReadOnlyList<string> Arbiter { get; init; } = [];
 
@@ -71,7 +69,8 @@ internal sealed class OwnershipAccess
             : NamedProviders.Create<IArbiterProvider>(IArbiterProvider.Kind, ArbiterKind) ?? throw new UsageException(
                 $"'{ArbiterKind}' (--arbiter-kind) is neither etcd nor embedded: name the assembly of its provider with --provider FILE.");
         var (world, option) = (members.Count > 0 ? null : World.TryReadWorld(), isFar ? "--far-arbiter" : "--arbiter");
-        Uri[] endpoints = [.. (world?.Arbiters.Where(m => m.Name == FarArbiter == isFar).Select(m => m.Endpoint) ?? members).Select(text =>
+        var addresses = world?.Arbiters.Where(m => m.Name == WorldProcess.FarArbiter == isFar).Select(m => m.Endpoint) ?? members;
+        Uri[] endpoints = [.. addresses.Select(text =>
             Uri.TryCreate(text, UriKind.Absolute, out var url)
             ? url : throw new UsageException($"'{text}' ({option}) is not an address: use http://host:port."))];
         if (endpoints.Length == 0)

@@ -1,7 +1,5 @@
 using ActiveActive.Arbitration;
-using ActiveActive.Silo;
 using ActiveActive.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Simulation.Sites;
 
@@ -39,11 +37,11 @@ internal sealed class LostCity(TestSites sites, TestSite far, Action<string>? tr
         }
 
         trace?.Invoke("the city is lost");
-        sites.World.Arbiter.OnCall = _ => ArbiterFault.Refuse;
-        await Task.WhenAll(sites.Near().Select(site => site.KillAsync()));
+        await sites.LoseCityAsync();
         await ending.CancelAsync();
         await writing;
-        await PromoteAsync(cancellationToken);
+        await sites.PromoteAsync(SitesSimulation.Groups, trace, cancellationToken);
+        await far.StartAsync(cancellationToken);
         var sums = await Task.WhenAll(Enumerable.Range(FirstTill, Tills).Select(ReadAsync));
         var (kept, found) = (sums.Sum(), string.Join(", ", sums));
         trace?.Invoke($"{kept} of {_acknowledged} additions are kept");
@@ -67,18 +65,6 @@ internal sealed class LostCity(TestSites sites, TestSite far, Action<string>? tr
             {
                 await Task.Delay(TestSites.Pause, CancellationToken.None);
             }
-    }
-
-    /// <summary>As <c>operator</c> does it, but without waiting for leases that nobody has.</summary>
-    private async Task PromoteAsync(CancellationToken cancellationToken)
-    {
-        var settings = far.ReadSettings(0);
-        await using (var store = DurableStrongStore.Open(
-            far.Memory.ReachStore(TimeSpan.FromMinutes(1)), settings.Silo.ServiceId, far.Id, SitesSimulation.Groups, sites.World.FarArbiter,
-            NullLogger.Instance))
-            await new FarPromotion(sites.World.FarArbiter, far.Id, TimeSpan.Zero, TimeProvider.System)
-                .RunAsync(store, "simulation", "the city is lost", step => trace?.Invoke(step), cancellationToken);
-        await far.StartAsync(cancellationToken);
     }
 
     private async Task<long> ReadAsync(int till)

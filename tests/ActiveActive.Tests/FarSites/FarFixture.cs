@@ -1,9 +1,8 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Silo;
+using ActiveActive.Simulation.Sites;
 using ActiveActive.Testing;
 using ActiveActive.Tests.ManySites;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Concurrency;
 using static ActiveActive.Tests.ManySites.SiteFixture;
 
@@ -89,23 +88,10 @@ internal static class FarFixture
         sites.Cut("b", "c");
     }
 
-    /// <summary>Kills both near sites and their arbiter.</summary>
-    public static async Task LoseCityAsync(this TestSites sites)
-    {
-        sites.World.Arbiter.OnCall = _ => ArbiterFault.Refuse;
-        await Task.WhenAll(sites["a"].KillAsync(), sites["b"].KillAsync());
-    }
-
-    /// <summary>Promotes site c as <c>operator</c> does, but without waiting for leases that nobody has.</summary>
+    /// <summary>Promotes site c, and waits until it serves.</summary>
     public static async Task PromoteAsync(this TestSites sites)
     {
-        await using var store = sites.OpenStore("c");
-        await new FarPromotion(sites.World.FarArbiter, sites["c"].Id, TimeSpan.Zero, TimeProvider.System)
-            .RunAsync(store, "kim", "flood", _ => { }, Stop);
+        await sites.PromoteAsync(Groups, progress: null, Stop);
         await sites["c"].InSyncAsync("c");
     }
-
-    public static DurableStrongStore OpenStore(this TestSites sites, string site) => DurableStrongStore.Open(
-        sites[site].Memory.ReachStore(TimeSpan.FromMinutes(1)), sites["c"].Services.GetRequiredService<SiloSettings>().Silo.ServiceId,
-        sites[site].Id, Groups, sites.World.FarArbiter, NullLogger.Instance);
 }

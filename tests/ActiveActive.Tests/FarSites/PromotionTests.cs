@@ -1,6 +1,7 @@
 using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Far;
+using ActiveActive.Simulation.Sites;
 using ActiveActive.Testing;
 using ActiveActive.Tests.ManySites;
 using Microsoft.Extensions.DependencyInjection;
@@ -110,12 +111,13 @@ public sealed class PromotionTests
     private static async Task<string[]> ReturnAsync(TestSites sites)
     {
         var back = new CityReturn(new(sites.World.Arbiter, sites.World.FarArbiter), TimeSpan.Zero, _ => { }, TimeProvider.System);
-        var state = await back.LookAsync(Stop);
-        await using DurableStrongStore a = sites.OpenStore("a"), b = sites.OpenStore("b");
+        var state = Assert.IsType<FarState>(await back.LookAsync(Stop));
+        await using DurableStrongStore a = sites.OpenStore(sites["a"], Groups), b = sites.OpenStore(sites["b"], Groups);
         var stores = new Dictionary<SiteId, IStrongStore> { [sites["a"].Id] = a, [sites["b"].Id] = b };
         var lost = await new LostWrites(stores, state).ListAsync(Stop).ToArrayAsync(Stop);
         Assert.All(lost, one => Assert.True(one.IsCertain));
         await back.FinishAsync(await back.UnfenceAsync(state, Stop), stores.Keys, Stop);
+        Assert.Null(await back.LookAsync(Stop));
         await Until.TrueAsync("every silo to go by the city's arbiter", () => sites.All.All(site => Engine(site).IsFar(sites["c"].Id)));
         return [.. lost.Select(one => $"{one.Cell.Split('/', '|')[1]} {State(one.Value)}").Order(StringComparer.Ordinal)];
 

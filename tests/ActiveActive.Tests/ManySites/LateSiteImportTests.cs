@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using ActiveActive.Testing;
+using ActiveActive.Tests.Sharing;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Metadata;
 using static ActiveActive.Tests.ManySites.SiteFixture;
 
 namespace ActiveActive.Tests.ManySites;
@@ -53,7 +53,7 @@ public sealed class LateSiteImportTests
 
     private void Configure(ISiloBuilder silo)
     {
-        silo.AddMemoryGrainStorage("db").Services.Insert(0, ServiceDescriptor.Singleton<IGrainTypeProvider>(new Release(_release)));
+        new CurrentRelease(OneType, _release).AddTo(silo.AddMemoryGrainStorage("db"));
         silo.Services.AddSingleton<IFormerStates>(services => new Watched(services.GetRequiredService<FormerStates>(), _imports));
     }
 
@@ -67,16 +67,6 @@ public sealed class LateSiteImportTests
             var state = await former.ReadAsync<T>(site, from, grain, withShared);
             imports.Enqueue((site.Value, state is not null));
             return state;
-        }
-    }
-
-    /// <summary>Gives one class after another the same grain type, as the releases of one class have.</summary>
-    private sealed class Release(Type current) : IGrainTypeProvider
-    {
-        public bool TryGetGrainType(Type type, out GrainType grainType)
-        {
-            grainType = OneType;
-            return type == current;
         }
     }
 }

@@ -4,7 +4,6 @@ using ActiveActive.Testing;
 using ActiveActive.Tests.Formats;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Stores;
-using Orleans.Metadata;
 using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Sharing;
@@ -130,7 +129,7 @@ public sealed class ChangedSharingTests : IAsyncDisposable
         var sites = await ScriptedSites.StartSharedAsync(silo =>
         {
             if (log is not null) silo.Services.AddSingleton(log.Of("silo"));
-            silo.Services.Insert(0, ServiceDescriptor.Singleton<IGrainTypeProvider>(new Release(_release)));
+            new CurrentRelease(OneType, _release).AddTo(silo);
             silo.AddRedisGrainStorage("db", redis => redis.Configure<SiloSettings>((options, settings) =>
             {
                 options.ConfigurationOptions = ConfigurationOptions.Parse(address);
@@ -147,16 +146,6 @@ public sealed class ChangedSharingTests : IAsyncDisposable
         await Grain(sites, "written").AskAsync(g => g.IncrementAsync());
         await Grain(sites, "cleared").DoAsync(g => g.Sheet.ClearStateAsync());
         return sites;
-    }
-
-    /// <summary>Gives one class after another the same grain type, as the releases of one class have.</summary>
-    private sealed class Release(Type current) : IGrainTypeProvider
-    {
-        public bool TryGetGrainType(Type type, out GrainType grainType)
-        {
-            grainType = OneType;
-            return type == current;
-        }
     }
 }
 

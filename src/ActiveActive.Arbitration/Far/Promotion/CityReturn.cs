@@ -16,12 +16,14 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
 
     private readonly FarRecords _records = new(arbiters.Far);
 
+    /// <returns>Null if the last promotion is undone already.</returns>
     /// <exception cref="ConflictException">The far site is not promoted.</exception>
-    public async Task<FarState> LookAsync(CancellationToken cancellationToken)
+    public async Task<FarState?> LookAsync(CancellationToken cancellationToken)
     {
         var state = await _records.ReadAsync(cancellationToken).ConfigureAwait(false);
         return state.Authority.State switch
         {
+            AuthorityState.City when state.Authority.Generation > 0 => null,
             AuthorityState.City => throw new ConflictException("the far site is not promoted: the city's arbiter decides."),
             AuthorityState.Promoting => throw new ConflictException("the promotion is not finished: run 'operator far promote' again."),
             _ => state,

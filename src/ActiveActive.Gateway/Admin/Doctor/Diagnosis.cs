@@ -215,7 +215,7 @@ internal static class Diagnosis
                     { Process = process.Name }, found);
             }
 
-        var isFar = world.Arbiters.ToLookup(member => member.Name == "far-arbiter");
+        var isFar = world.Arbiters.ToLookup(member => member.Name == WorldProcess.FarArbiter);
         foreach (var far in isFar[true].Where(p => MissingParts.IsMissing(p, world)))
             yield return WithItsEnd(
                 new(Sign.ArbitersDown, far.Site, "the far site's arbiter is missing",

@@ -1,3 +1,5 @@
+using ActiveActive.World;
+
 namespace ActiveActive.Gateway.Admin.Doctor;
 
 /// <summary>A kind of anomaly. The order matters: an earlier kind can cause a later one.</summary>
@@ -93,7 +95,8 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
             || (act.Sign == Sign.SiloDown && other.Sign == Sign.NotServing && act.Site == other.Site)),
         Sign.Injected => (other.Site.Length > 0 && Targets.Contains($"site:{other.Site}"))
             || Targets.Contains(other.Process)
-            || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway or Sign.ArbiterSlow && (Hits("arbiter") || Hits("far-arbiter")))
+            || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway or Sign.ArbiterSlow
+                && (Hits("arbiter") || Hits(WorldProcess.FarArbiter)))
             || ((other.Sign == Sign.LinkDown || other.NeedsTheLink) && Hits("link:")),
         Sign.SiteDown => other.Site == Site || other.About == Site || other.Sign is Sign.GroupsUnowned or Sign.WritesUnconfirmed,
         Sign.GroupsUnowned => other.Sign == Sign.FarSiteBehind,
