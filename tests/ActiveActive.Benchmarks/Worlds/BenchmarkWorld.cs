@@ -80,14 +80,12 @@ internal sealed class BenchmarkWorld : IDisposable
             var admin = new AdminClient(
                 [.. world.Gateways.Select(g => new Uri(g.OperationsUrl!))],
                 (await File.ReadAllTextAsync(Path.Combine(data, "admin.key"))).Trim(), TimeSpan.FromSeconds(30));
-            var began = Stopwatch.GetTimestamp();
-            while (!await IsWholeAsync(admin))
-            {
-                if (Stopwatch.GetElapsedTime(began) > StartsWithin)
-                    throw new InvalidOperationException($"the world of profile {profile} did not become whole");
-                await Task.Delay(500);
-            }
-
+            await WhenWholeAsync(admin, profile);
+            // A site that starts slowly has its groups taken by another, and would stay without work.
+            foreach (var away in (await admin.GetOwnershipAsync(default)).Groups.Where(g => g.Owner != g.PreferredSite)
+                .GroupBy(g => g.PreferredSite, g => g.Group))
+                await admin.MoveAsync([.. away], away.Key, default);
+            await WhenWholeAsync(admin, profile);
             var running = new BenchmarkWorld(launcher, folder, await admin.GetWorldAsync(default), admin);
             await running.ExchangedAsync();
             return running;
@@ -144,6 +142,13 @@ internal sealed class BenchmarkWorld : IDisposable
         }
 
         throw new InvalidOperationException("the world ended before it was ready");
+    }
+
+    private static async Task WhenWholeAsync(AdminClient admin, string profile)
+    {
+        for (var began = Stopwatch.GetTimestamp(); !await IsWholeAsync(admin); await Task.Delay(500))
+            if (Stopwatch.GetElapsedTime(began) > StartsWithin)
+                throw new InvalidOperationException($"the world of profile {profile} did not become whole");
     }
 
     private static async Task<bool> IsWholeAsync(AdminClient admin)

@@ -58,11 +58,15 @@ internal static class WorldWriteBenchmark
     {
         var owned = new List<string>();
         for (var k = 0; owned.Count < Keys; k += 32)
+        {
+            if (k > 10 * Keys) throw new InvalidOperationException($"site {world.Home} owns only {owned.Count} of {k} keys");
             owned.AddRange((await Task.WhenAll(Enumerable.Range(k, 32).Select(async i =>
             {
                 using var answer = await http.GetAsync($"test/strong/k{i}");
                 return answer.IsSuccessStatusCode && answer.Headers.GetValues("Site").Single() == world.Home ? $"k{i}" : null;
             }))).OfType<string>());
+        }
+
         return [.. owned];
     }
 
