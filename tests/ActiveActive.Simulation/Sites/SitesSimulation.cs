@@ -29,10 +29,19 @@ public sealed class SitesSimulation : IDisposable
     private readonly long[] _added = new long[Keys];
     private readonly long[] _perhapsAdded = new long[Keys];
     private readonly SemaphoreSlim _progress = new(0);
+
+    /// <summary>For each site, a permit for every caller that may raise a tally there.</summary>
+    private readonly Dictionary<TestSite, SemaphoreSlim> _raising;
     private int _calls;
     private int _failed;
 
-    private SitesSimulation(TestSites sites, int seed) => (_sites, _seed) = (sites, seed);
+    private SitesSimulation(TestSites sites, int seed)
+    {
+        (_sites, _seed) = (sites, seed);
+        _raising = sites.All.ToDictionary(site => site, _ => new SemaphoreSlim(Callers));
+    }
+
+    private int Callers => _sites.All.Count * CallersOfASite;
 
     /// <summary>Runs one schedule.</summary>
     /// <param name="seed">Decides what breaks.</param>
@@ -50,17 +59,21 @@ public sealed class SitesSimulation : IDisposable
         return await simulation.RunAsync(trace, cancellationToken);
     }
 
-    public void Dispose() => _progress.Dispose();
+    public void Dispose()
+    {
+        _progress.Dispose();
+        foreach (var permits in _raising.Values) permits.Dispose();
+    }
 
     private async Task<SitesResult> RunAsync(Action<string>? trace, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] callers = [.. Enumerable.Range(0, _sites.All.Count * CallersOfASite)
+        Task[] callers = [.. Enumerable.Range(0, Callers)
             .Select(caller => Task.Run(() => CallAsync(caller, ending.Token), cancellationToken))];
         foreach (var step in SitesSchedule.Of(_seed, _sites.All.Count))
         {
             trace?.Invoke($"{step}");
-            await _sites.ApplyAsync(step, cancellationToken);
+            await ApplyAsync(step, cancellationToken);
             for (var i = 0; i < step.Calls; i++) await _progress.WaitAsync(cancellationToken);
         }
 
@@ -70,6 +83,15 @@ public sealed class SitesSimulation : IDisposable
         var violation = await FindViolationAsync();
         if (violation is null && _sites.Far() is { } far) violation = await FindViolationAfterPromotionAsync(far, trace, cancellationToken);
         return new SitesResult(_seed, _calls, _failed, violation);
+    }
+
+    /// <summary>A lost store takes the replicated writes that it has not yet sent with it, so it is given none just before.</summary>
+    private async Task ApplyAsync(SitesStep step, CancellationToken cancellationToken)
+    {
+        var (permits, held) = (_raising[_sites.All[step.Site]], step.Fault == SitesFault.LoseStore ? Callers : 0);
+        for (var i = 0; i < held; i++) await permits.WaitAsync(cancellationToken);
+        await _sites.ApplyAsync(step, cancellationToken);
+        if (held > 0) permits.Release(held);
     }
 
     /// <summary>The tills were last written before a cut, so the promoted site must have all of their history.</summary>
@@ -87,10 +109,10 @@ public sealed class SitesSimulation : IDisposable
         for (var number = 0; !ending.IsCancellationRequested; number++)
         {
             var (key, id) = (random.Next(Keys), OperationId.Parse($"{_seed}-{caller}-{number}"));
-            if (_sites.All.Running(from: caller / CallersOfASite)?.Grains is not { } grains) continue;
+            if (_sites.All.Running(from: caller / CallersOfASite) is not { Grains: { } grains } site) continue;
             var isDone = random.Next(3) switch
             {
-                0 => await RaiseAsync(grains, key, id),
+                0 => await RaiseAsync(grains, _raising[site], key, id),
                 1 => await _tills.AddAsync($"{key}", 1, () => grains.GetGrain<ITill>(key).AddAsync(id).WaitAsync(Patience)),
                 _ => await _tills.ReadAsync($"{key}", async () => await grains.GetGrain<ITill>(key).ReadAsync().WaitAsync(Patience)),
             };
@@ -99,8 +121,9 @@ public sealed class SitesSimulation : IDisposable
         }
     }
 
-    private async Task<bool> RaiseAsync(IGrainFactory grains, int key, OperationId id)
+    private async Task<bool> RaiseAsync(IGrainFactory grains, SemaphoreSlim permits, int key, OperationId id)
     {
+        await permits.WaitAsync();
         try
         {
             await grains.GetGrain<ITally>(key).AddAsync(id).WaitAsync(Patience);
@@ -115,6 +138,10 @@ public sealed class SitesSimulation : IDisposable
         {
             Interlocked.Increment(ref _perhapsAdded[key]);
             return false;
+        }
+        finally
+        {
+            permits.Release();
         }
     }
 
