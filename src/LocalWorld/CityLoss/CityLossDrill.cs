@@ -75,12 +75,11 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
             if ((await world.Clients.Admin.GetOwnershipAsync(abort)).Far?.BehindMs is { } age) behind.Add(age);
         behind.Sort();
         if (behind.Count > 0) voice.Say($"site {_far} was {behind[behind.Count / 2]} ms behind in the median, and {behind[^1]} ms at most");
-        var at = time.GetUtcNow();
         var refusals = await Task.WhenAll(_city.Select(site => control.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = 600 }, abort)));
         if (refusals.OfType<string>().FirstOrDefault() is { } why) throw new WorldException($"the city could not be killed: {why}");
         voice.Say($"the city is lost: {string.Join(" and ", _city)}, with their members of the arbiter");
-        return at;
+        return time.GetUtcNow();
     }
 
     private async Task ReturnAsync(ControlClient control, string lostFile, CancellationToken abort)
