@@ -30,7 +30,7 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
     private HeldGroup RequireHeld()
     {
         if (runtime.Engine.FindHeld(Group) is { } held) return held;
-        var refusal = runtime.Engine.Locator.Refusal(Group);
+        var refusal = runtime.Engine.Locator.Redirect(Group);
         // Deactivating is not enough: cached addresses would reactivate it here.
         if (refusal is NotOwnerException owner && owner.OwnerSite == runtime.Engine.Site && owner.OwnerSilo != runtime.Engine.Silo)
             MigrateOnIdle();

@@ -53,7 +53,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         var found = engine.FindHeld(group);
         if (found is null && (await engine.Locator.LocateAsync(group)).Whereabouts == GroupWhereabouts.Here)
             found = engine.FindHeld(group);
-        if (found is not { } held) throw engine.Locator.Refusal(group);
+        if (found is not { } held) throw engine.Locator.Redirect(group);
         while (!engine.Serves(held) && !await engine.WaitAsync(held))
         {
             if (!IsArriving(held)) throw engine.Locator.Refusal(group);

@@ -123,8 +123,13 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     }
 
     /// <summary>Where a call that is not served now should be sent again: to this silo too, as long as it holds the group.</summary>
-    public ActiveActiveException Redirect(GroupId group) => engine.FindHeld(group) is { IsClosed: false } held
-        ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group);
+    public ActiveActiveException Redirect(GroupId group)
+    {
+        // Between two looks the group could arrive, and the call would be refused because it is here.
+        lock (engine.Gate)
+            return engine.FindHeld(group) is { IsClosed: false } held
+                ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group);
+    }
 
     /// <summary>Why a group is not served here, as the failure its caller gets; known not applied.</summary>
     public ActiveActiveException Refusal(GroupId group)

@@ -25,6 +25,47 @@ public sealed class HandOverTests
         Assert.Equal([CloseReason.HandedOver], bench.Closed);
     }
 
+    /// <summary>S12: only the arbiter can say where waiting calls go, so the hold lasts until it has.</summary>
+    [Fact]
+    public void HandOver_FencedBeforeTheArbiterAnswers_EndsAsHandedOver()
+    {
+        var bench = HandingOver();
+        var commit = bench.TakeCommit();
+        var applied = bench.Arbiter.Apply(commit.Transaction);
+
+        bench.Fence();
+        Assert.False(bench.Serves);
+        bench.Answer(commit, applied);
+
+        Assert.Equal([CloseReason.HandedOver], bench.Closed);
+    }
+
+    /// <summary>S3: whoever has fenced it, a holder that knows of it never serves again.</summary>
+    [Fact]
+    public void HandOver_FencedAndThenCancelled_EndsTheHoldInsteadOfServingAgain()
+    {
+        var bench = HandingOver();
+
+        bench.Fence();
+        bench.Holder.Resume();
+        bench.Collect();
+
+        Assert.False(bench.Serves);
+        Assert.Equal([CloseReason.Fenced], bench.Closed);
+    }
+
+    /// <summary>So a caller has the arbiter read, and is not told to wait for this silo.</summary>
+    [Fact]
+    public void Locate_RightAfterAFence_IsNotHere()
+    {
+        var bench = Serving();
+
+        bench.Fence();
+
+        Assert.Equal([CloseReason.Fenced], bench.Closed);
+        Assert.Equal(GroupWhereabouts.Nobody, bench.Ownership.Locate(Group, bench.Now).Whereabouts);
+    }
+
     [Fact]
     public void HandOver_NobodyThere_IsRefusedAndTheGroupGoesOn()
     {
@@ -168,5 +209,15 @@ public sealed class HandOverTests
         Assert.Equal("a-2", bench.Record.Holder!.Silo);
         Assert.True(bench.Ownership.HasEnded);
         Assert.True(OwnershipRecords.DecodeSession(arbiter.Read(OwnershipKeys.Session(A, "a-1")).Value.Span).IsTombstone);
+    }
+
+    private static OwnershipBench HandingOver()
+    {
+        var bench = Serving();
+        PutSession(bench.Arbiter, B, "b-1", new("n9", 1, false));
+        bench.Run(TimeSpan.FromSeconds(1.5));
+        Assert.True(bench.Ownership.HandOver(Group, B, bench.Now));
+        bench.Collect();
+        return bench;
     }
 }

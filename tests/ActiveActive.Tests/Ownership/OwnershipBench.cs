@@ -96,6 +96,14 @@ internal sealed class OwnershipBench
         return place;
     }
 
+    /// <summary>The holder of a later epoch fences site b's store, and this one hears of it from a trim.</summary>
+    public void Fence()
+    {
+        _logs[B].Fence("b0", Holder.Epoch.Next, "n9");
+        Holder.OnCheckpointed(B, 0);
+        Collect();
+    }
+
     /// <summary>Lets time pass in steps, everything answered at once.</summary>
     public void Run(TimeSpan duration)
     {

@@ -30,6 +30,7 @@ public sealed partial class GroupHolder
     private long _nextRequest;
     private MonotonicTime _fencedAt;
     private MonotonicTime _tickedAt;
+    private bool _isDeposed;
 
     /// <summary>Starts holding; the first output fences the local store.</summary>
     /// <param name="group">The group.</param>
@@ -191,7 +192,9 @@ public sealed partial class GroupHolder
         if (reply.Status is LogStatus.LowerEpoch or LogStatus.OtherNonce)
         {
             // A joiner recruited by another holder answers the same, and that holder's epoch is later: this one is deposed anyway.
-            Close(CloseReason.Fenced);
+            _isDeposed = true;
+            // A handover's successor may be faster than the arbiter's answer, which alone says where waiting calls go (S12).
+            if (Phase != HolderPhase.Draining || Committed < Last) Close(CloseReason.Fenced);
             return;
         }
 
@@ -262,10 +265,11 @@ public sealed partial class GroupHolder
         if (Phase == HolderPhase.Serving) Phase = HolderPhase.Draining;
     }
 
-    /// <summary>Resumes serving if the handover did not happen.</summary>
+    /// <summary>Resumes serving if the handover did not happen, unless it was fenced meanwhile.</summary>
     public void Resume()
     {
-        if (Phase == HolderPhase.Draining) Phase = HolderPhase.Serving;
+        if (_isDeposed) Close(CloseReason.Fenced);
+        else if (Phase == HolderPhase.Draining) Phase = HolderPhase.Serving;
     }
 
     /// <summary>Ends the hold: operations in flight have an unknown outcome, and reads stop.</summary>

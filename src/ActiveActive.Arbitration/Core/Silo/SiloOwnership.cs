@@ -99,7 +99,8 @@ public sealed partial class SiloOwnership
     /// <summary>Where a call for a group should go, as far as this silo knows.</summary>
     public GroupLocation Locate(GroupId group, MonotonicTime now)
     {
-        if (_holders.TryGetValue(group, out var holder) && now < _deadline) return new(GroupWhereabouts.Here, _self, holder.Epoch);
+        if (_holders.TryGetValue(group, out var holder) && holder.Phase != HolderPhase.Closed && now < _deadline)
+            return new(GroupWhereabouts.Here, _self, holder.Epoch);
         // A silo that has not heard from the arbiter for a whole lease cannot know who holds one.
         if (now - _view.ListedAt >= _timings.ChallengerSpan) return new(GroupWhereabouts.ArbiterSilent, null, default);
         if (_view.Find(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
