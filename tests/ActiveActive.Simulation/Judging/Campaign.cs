@@ -58,11 +58,12 @@ public sealed class Campaign<T>(IJudge<T> judge) where T : notnull
         }
     }
 
-    /// <summary>Every failure, with the command that repeats it.</summary>
+    /// <summary>Every failure, with the command that repeats it. Its program comes last: logs cut a long report short.</summary>
     /// <param name="command">The subcommand and its options.</param>
     public string Report(string command) => string.Concat(Failures.Select(failure =>
-        $"\n== {failure.Finding.Kind} ({failure.Count} of {Programs} programs)\n{failure.Program}{failure.Finding.Detail}\n"
-        + $"repeat: dotnet run -c Release --project tests/ActiveActive.Simulation -- {command} --seed {failure.Seed} --programs 1\n"));
+        $"\n== {failure.Finding.Kind} ({failure.Count} of {Programs} programs)\n{failure.Finding.Detail}\n"
+        + $"repeat: dotnet run -c Release --project tests/ActiveActive.Simulation -- {command} --seed {failure.Seed} --programs 1\n"
+        + $"{failure.Program}"));
 
     /// <summary>A large program loses many statements at random. A small one loses each in turn.</summary>
     private static IEnumerable<Tree<T>> Smaller(Tree<T> program, Random random) => program.Size > Candidates
