@@ -82,9 +82,7 @@ internal sealed class BenchmarkWorld : IDisposable
                 (await File.ReadAllTextAsync(Path.Combine(data, "admin.key"))).Trim(), TimeSpan.FromSeconds(30));
             await WhenWholeAsync(admin, profile);
             // A site that starts slowly has its groups taken by another, and would stay without work.
-            foreach (var away in (await admin.GetOwnershipAsync(default)).Groups.Where(g => g.Owner != g.PreferredSite)
-                .GroupBy(g => g.PreferredSite, g => g.Group))
-                await admin.MoveAsync([.. away], away.Key, default);
+            await admin.MoveBackAsync(groups: null, default);
             await WhenWholeAsync(admin, profile);
             var running = new BenchmarkWorld(launcher, folder, await admin.GetWorldAsync(default), admin);
             await running.ExchangedAsync();
