@@ -15,16 +15,20 @@ internal static class CitySteps
     }
 
     /// <summary>As <c>operator</c> does it, but without waiting for leases that nobody has.</summary>
-    public static async Task PromoteAsync(this TestSites sites, int groups, Action<string>? progress, CancellationToken cancellationToken)
+    public static async Task PromoteAsync(this TestSites sites, Action<string>? progress, CancellationToken cancellationToken)
     {
         var far = sites.Far()!;
-        await using var store = sites.OpenStore(far, groups);
+        await using var store = sites.OpenStore(far);
         await new FarPromotion(sites.World.FarArbiter, far.Id, TimeSpan.Zero, TimeProvider.System)
             .RunAsync(store, "test", "the city is lost", step => progress?.Invoke(step), cancellationToken);
     }
 
     /// <summary>A site's store, admitted at the far arbiter. Its silos need not run.</summary>
-    public static DurableStrongStore OpenStore(this TestSites sites, TestSite site, int groups) => DurableStrongStore.Open(
-        site.Memory.ReachStore(TimeSpan.FromMinutes(1)), site.ReadSettings(0).Silo.ServiceId, site.Id, groups, sites.World.FarArbiter,
-        NullLogger.Instance);
+    public static DurableStrongStore OpenStore(this TestSites sites, TestSite site)
+    {
+        var settings = site.ReadSettings(0);
+        return DurableStrongStore.Open(
+            site.Memory.ReachStore(TimeSpan.FromMinutes(1)), settings.Silo.ServiceId, site.Id, settings.Strong.Groups,
+            sites.World.FarArbiter, NullLogger.Instance);
+    }
 }

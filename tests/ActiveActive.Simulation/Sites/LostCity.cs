@@ -40,7 +40,7 @@ internal sealed class LostCity(TestSites sites, TestSite far, Action<string>? tr
         await sites.LoseCityAsync();
         await ending.CancelAsync();
         await writing;
-        await sites.PromoteAsync(SitesSimulation.Groups, trace, cancellationToken);
+        await sites.PromoteAsync(trace, cancellationToken);
         await far.StartAsync(cancellationToken);
         var sums = await Task.WhenAll(Enumerable.Range(FirstTill, Tills).Select(ReadAsync));
         var (kept, found) = (sums.Sum(), string.Join(", ", sums));

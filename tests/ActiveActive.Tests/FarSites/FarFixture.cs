@@ -91,7 +91,7 @@ internal static class FarFixture
     /// <summary>Promotes site c, and waits until it serves.</summary>
     public static async Task PromoteAsync(this TestSites sites)
     {
-        await sites.PromoteAsync(Groups, progress: null, Stop);
+        await sites.PromoteAsync(progress: null, Stop);
         await sites["c"].InSyncAsync("c");
     }
 }

@@ -112,7 +112,7 @@ public sealed class PromotionTests
     {
         var back = new CityReturn(new(sites.World.Arbiter, sites.World.FarArbiter), TimeSpan.Zero, _ => { }, TimeProvider.System);
         var state = Assert.IsType<FarState>(await back.LookAsync(Stop));
-        await using DurableStrongStore a = sites.OpenStore(sites["a"], Groups), b = sites.OpenStore(sites["b"], Groups);
+        await using DurableStrongStore a = sites.OpenStore(sites["a"]), b = sites.OpenStore(sites["b"]);
         var stores = new Dictionary<SiteId, IStrongStore> { [sites["a"].Id] = a, [sites["b"].Id] = b };
         var lost = await new LostWrites(stores, state).ListAsync(Stop).ToArrayAsync(Stop);
         Assert.All(lost, one => Assert.True(one.IsCertain));
