@@ -27,7 +27,7 @@ internal sealed partial class ArbiterMember(
     private readonly RegisterStateMachine _register = new(
         new DirectoryInfo(Path.Combine(Path.GetFullPath(options.DataFolder), "register")), options.SnapshotEvery);
     private RaftCluster? _cluster;
-    private WriteAheadLog? _log;
+    private MemberLog? _log;
     private Task _watching = Task.CompletedTask;
 
     public RegisterStateMachine Register => _register;
@@ -41,9 +41,7 @@ internal sealed partial class ArbiterMember(
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await _register.RestoreAsync(cancellationToken);
-        _log = new WriteAheadLog(
-            new WriteAheadLog.Options { Location = Path.Combine(Path.GetFullPath(options.DataFolder), "log") },
-            _register);
+        _log = new MemberLog(Path.Combine(Path.GetFullPath(options.DataFolder), "log"), _register);
         await _log.InitializeAsync(cancellationToken);
         _cluster = new RaftCluster(CreateConfiguration()) { AuditTrail = _log };
         _cluster.LeaderChanged += OnLeaderChanged;
@@ -87,7 +85,6 @@ internal sealed partial class ArbiterMember(
     /// Exits the process if its log has failed: the library would keep running without it, permanently unresponsive and out of consensus. A
     /// restarted member has everything that was written.
     /// </summary>
-    /// <remarks>This happens to a member that was down long enough to be sent a snapshot.</remarks>
     private async Task WatchAsync(WriteAheadLog applied)
     {
         try

@@ -3,7 +3,6 @@ using ActiveActive.Arbitration;
 using ActiveActive.LocalArbiter;
 using ActiveActive.Protocol.Arbiter;
 using DotNext.Net.Cluster.Consensus.Raft;
-using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace ActiveActive.Tests.Arbitration;
 
@@ -12,7 +11,7 @@ public sealed class RegisterStateMachineTests : IAsyncLifetime
 {
     private readonly string _folder = TestFolder.Create();
     private RegisterStateMachine _register = null!;
-    private WriteAheadLog _log = null!;
+    private MemberLog _log = null!;
 
     public async ValueTask InitializeAsync() => await OpenAsync();
 
@@ -66,7 +65,7 @@ public sealed class RegisterStateMachineTests : IAsyncLifetime
     {
         _register = new RegisterStateMachine(new DirectoryInfo(Path.Combine(_folder, "register")), snapshotEvery: 1000);
         await _register.RestoreAsync(Cancellation);
-        _log = new WriteAheadLog(new WriteAheadLog.Options { Location = Path.Combine(_folder, "log") }, _register);
+        _log = new MemberLog(Path.Combine(_folder, "log"), _register);
         await _log.InitializeAsync(Cancellation);
     }
 

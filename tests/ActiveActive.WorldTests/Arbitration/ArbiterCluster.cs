@@ -10,7 +10,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 public abstract class ArbiterCluster : IAsyncLifetime
 {
     private readonly List<IDisposable> _clients = [];
-    private SupervisedMember[] _members = [];
+    private MemberProcess[] _members = [];
 
     /// <summary>Why there is no cluster; null when there is one.</summary>
     public string? Missing { get; protected set; }
@@ -26,7 +26,7 @@ public abstract class ArbiterCluster : IAsyncLifetime
     {
         Missing = await PrepareAsync();
         if (Missing is not null) return;
-        _members = [.. Enumerable.Range(0, 3).Select(i => new SupervisedMember(() => StartProcess(i, Path.Combine(Folder, $"{i}.log"))))];
+        _members = [.. Enumerable.Range(0, 3).Select(i => new MemberProcess(() => StartProcess(i, Path.Combine(Folder, $"{i}.log"))))];
         foreach (var member in _members) member.Start();
         await WaitUntilItAnswersAsync("start");
     }

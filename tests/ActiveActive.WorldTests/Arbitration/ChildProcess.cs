@@ -35,15 +35,8 @@ internal sealed class ChildProcess : IAsyncDisposable
     public async Task KillAsync()
     {
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);
-        await WaitForExitAsync();
-    }
-
-    /// <returns>Its exit code, once all its output is in the file.</returns>
-    public async Task<int> WaitForExitAsync()
-    {
         await _process.WaitForExitAsync();
         await _logging;
-        return _process.ExitCode;
     }
 
     public async ValueTask DisposeAsync()

@@ -53,7 +53,7 @@ public sealed class EmbeddedArbiterTests(EmbeddedCluster cluster) : ArbiterClust
         }
     }
 
-    /// <summary>S3. On the way the member may abort, or answer a snapshot too late.</summary>
+    /// <summary>S3. On the way the member may answer a snapshot too late.</summary>
     [Fact]
     public async Task Member_MissedSeveralSnapshots_CatchesUpAndFollows()
     {
