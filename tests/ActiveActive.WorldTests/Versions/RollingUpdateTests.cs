@@ -32,17 +32,18 @@ public sealed class RollingUpdateTests : IDisposable
 
     /// <summary>G3, S2: no call fails, and what silos of either version have acknowledged is there in the end, in both sites.</summary>
     [Theory]
-    [InlineData("9e86158")]
-    [InlineData("d78e04c")]
-    public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing(string release)
+    [InlineData("9e86158", 1, "redis")]
+    [InlineData("d78e04c", 1, "redis")]
+    [InlineData("ef45450", 2, "a=postgres,b=redis")]
+    public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing(string release, int format, string stores)
     {
         if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
         await _programs.PrepareAsync(release);
-        _programs.SetForToday("Strong:Format", "1");
+        _programs.SetForToday("Strong:Format", $"{format}");
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options,
+            ["--profile", WorldOptions.Services, "--silos", "2", "--store", stores, .. _programs.Options,
                 "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         using var enough = new CancellationTokenSource();
