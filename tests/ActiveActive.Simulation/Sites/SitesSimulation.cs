@@ -105,7 +105,7 @@ public sealed class SitesSimulation : IDisposable
 
     private async Task CallAsync(int caller, CancellationToken ending)
     {
-        var random = new Random(HashCode.Combine(_seed, caller));
+        var random = new Random((_seed * 1_000) + caller);
         for (var number = 0; !ending.IsCancellationRequested; number++)
         {
             var (key, id) = (random.Next(Keys), OperationId.Parse($"{_seed}-{caller}-{number}"));

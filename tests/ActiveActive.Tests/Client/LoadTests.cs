@@ -121,7 +121,7 @@ public sealed class LoadTests
 
     [Fact]
     public void Histogram_Percentiles_AreRightToFourPerCent() =>
-        Gen.Int[1, 5_000_000].Array[1, 400].Sample(us =>
+        Gen.Int[1, 5_000_000].Array[1, 400].Seeded().Sample(us =>
         {
             var histogram = new LatencyHistogram();
             foreach (var u in us) histogram.Add(TimeSpan.FromMicroseconds(u));

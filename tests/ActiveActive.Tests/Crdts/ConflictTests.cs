@@ -21,7 +21,8 @@ public sealed class ConflictTests
             .Select(all => all.Select((w, i) => new Step(w.site, w.Item2, w.name, i + 1, false)).ToArray());
 
     [Fact]
-    public void Cut_AnyWritesAndGroupingOfDeltas_BothSitesKnowTheSameConflicts() => Gen.Select(Writes, Gen.Int).Sample((writes, seed) =>
+    public void Cut_AnyWritesAndGroupingOfDeltas_BothSitesKnowTheSameConflicts() => Gen.Select(Writes, Gen.Int)
+        .Seeded().Sample((writes, seed) =>
     {
         var random = new Random(seed);
         var (states, deltas) = Apart(writes);
@@ -34,7 +35,7 @@ public sealed class ConflictTests
     });
 
     [Fact]
-    public void Replay_AnyDiscardedValue_IsShownInBothSites() => Gen.Select(Writes, Gen.Int[0, 1]).Sample((writes, site) =>
+    public void Replay_AnyDiscardedValue_IsShownInBothSites() => Gen.Select(Writes, Gen.Int[0, 1]).Seeded().Sample((writes, site) =>
     {
         var (states, deltas) = Apart(writes);
         var merged = Deliver(states[site], deltas[1 - site], new Random(0));
@@ -52,7 +53,7 @@ public sealed class ConflictTests
     });
 
     [Fact]
-    public void Merge_OfWritesThatSawEverything_TellsNothing() => Step.Execution.Sample(steps =>
+    public void Merge_OfWritesThatSawEverything_TellsNothing() => Step.Execution.Seeded().Sample(steps =>
     {
         var (here, there) = (Causal<Document>.Empty, Causal<Document>.Empty);
         foreach (var step in steps)
@@ -114,7 +115,7 @@ public sealed class ConflictTests
     }
 
     [Fact]
-    public void Restore_ArbitraryBytes_AreReadOrRefused() => Gen.Byte.Array[0, 40].Sample(bytes =>
+    public void Restore_ArbitraryBytes_AreReadOrRefused() => Gen.Byte.Array[0, 40].Seeded().Sample(bytes =>
     {
         try
         {

@@ -7,11 +7,12 @@ namespace ActiveActive.Tests.Crdts;
 public sealed class EncodingTests
 {
     [Fact]
-    public void Decoder_ArbitraryBytes_RefusesOrReadsACanonicalEncoding() => Gen.Byte.Array[0, 120].Sample(Try);
+    public void Decoder_ArbitraryBytes_RefusesOrReadsACanonicalEncoding() => Gen.Byte.Array[0, 120].Seeded().Sample(Try);
 
     [Fact]
     public void Decoder_DamagedEncodings_RefusesOrReadsACanonicalEncoding() =>
-        Gen.Select(Step.Execution, Gen.Select(Gen.Int[0, 10_000], Gen.Byte).Array[1, 4], Gen.Int[0, 10]).Sample((steps, damage, cut) =>
+        Gen.Select(Step.Execution, Gen.Select(Gen.Int[0, 10_000], Gen.Byte).Array[1, 4], Gen.Int[0, 10])
+            .Seeded().Sample((steps, damage, cut) =>
         {
             var bytes = LawTests.Run(steps, [])[0].Encode();
             foreach (var (at, value) in damage) bytes[at % bytes.Length] = value;

@@ -7,7 +7,7 @@ namespace ActiveActive.Tests.Crdts;
 public sealed class HybridLogicalClockTests
 {
     [Fact]
-    public void Next_AnyWallClock_OnlyRisesAndIsNeverBehindIt() => Gen.Long[0, 50].Array[1, 50].Sample(walls =>
+    public void Next_AnyWallClock_OnlyRisesAndIsNeverBehindIt() => Gen.Long[0, 50].Array[1, 50].Seeded().Sample(walls =>
     {
         var clock = new HybridLogicalClock(TimeSpan.FromSeconds(1));
         foreach (var wall in walls)

@@ -21,7 +21,7 @@ public sealed class LawTests
 
     [Theory, MemberData(nameof(Types))]
     public void Merge_AnyStates_IsCommutativeAssociativeIdempotent(string type, int[] kinds) =>
-        Step.Of(Gen.Int[0, kinds.Length - 1].Select(i => kinds[i])).Sample(steps =>
+        Step.Of(Gen.Int[0, kinds.Length - 1].Select(i => kinds[i])).Seeded().Sample(steps =>
         {
             var sites = Run(steps, []);
             var (x, y, z) = (sites[0], sites[1], sites[2]);
@@ -34,7 +34,7 @@ public sealed class LawTests
 
     [Theory, MemberData(nameof(Types))]
     public void Deltas_AnyOrderGroupingAndDuplicates_ConvergeToTheMergedStates(string type, int[] kinds) =>
-        Gen.Select(Step.Of(Gen.Int[0, kinds.Length - 1].Select(i => kinds[i])), Gen.Int).Sample((steps, seed) =>
+        Gen.Select(Step.Of(Gen.Int[0, kinds.Length - 1].Select(i => kinds[i])), Gen.Int).Seeded().Sample((steps, seed) =>
         {
             var deltas = new List<Causal<Document>>();
             var sites = Run(steps, deltas);
@@ -59,7 +59,7 @@ public sealed class LawTests
         });
 
     [Fact]
-    public void Counters_AnyExecution_AreExact() => Step.Of(Gen.Int[0, 1]).Sample(steps =>
+    public void Counters_AnyExecution_AreExact() => Step.Of(Gen.Int[0, 1]).Seeded().Sample(steps =>
     {
         var merged = Run(steps, []).Aggregate((x, y) => x.Merge(y)).Value;
 
@@ -68,7 +68,7 @@ public sealed class LawTests
     });
 
     [Fact]
-    public void Encoding_AnyState_ReadsBackToTheSameBytes() => Step.Execution.Sample(steps =>
+    public void Encoding_AnyState_ReadsBackToTheSameBytes() => Step.Execution.Seeded().Sample(steps =>
         Assert.All(Run(steps, []), state => Assert.True(Same(state, Causal<Document>.Decode(state.Encode())))));
 
     internal static Causal<Document>[] Run(Step[] steps, List<Causal<Document>> deltas)

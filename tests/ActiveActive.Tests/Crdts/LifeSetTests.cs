@@ -16,7 +16,7 @@ public sealed class LifeSetTests
             era, number) => new GrainLife(SiteId.Parse(era == 0 ? "a" : "b"), era == 2 ? "i9" : "i1", number)).Array[0, 40];
 
     [Fact]
-    public void Set_AnyLives_HoldsThemAndNoOthers() => Gen.Select(Lives, Lives).Sample((some, more) =>
+    public void Set_AnyLives_HoldsThemAndNoOthers() => Gen.Select(Lives, Lives).Seeded().Sample((some, more) =>
     {
         var (one, other) = (LifeSet.Of(some), LifeSet.Of(more));
         var union = one.Union(other);
@@ -30,7 +30,8 @@ public sealed class LifeSetTests
     });
 
     [Fact]
-    public void Set_LivesThatBeganOneAfterTheOther_AreOneInterval() => Gen.Shuffle(Enumerable.Range(1, 200).ToArray()).Sample(order =>
+    public void Set_LivesThatBeganOneAfterTheOther_AreOneInterval() => Gen.Shuffle(Enumerable.Range(1, 200).ToArray())
+        .Seeded().Sample(order =>
         Assert.Equal(1, order.Aggregate(
             LifeSet.Empty, (set, number) => set.Union(LifeSet.Of([new GrainLife(SiteId.Parse("a"), "i1", (ulong)number)]))).Intervals));
 
@@ -49,7 +50,7 @@ public sealed class LifeSetTests
     [Fact]
     public void Decoder_ArbitraryOrDamagedBytes_RefusesOrReadsACanonicalEncoding() =>
         Gen.Select(Lives, Gen.Select(Gen.Int[0, 1_000], Gen.Byte).Array[0, 4], Gen.Byte.Array[0, 40], Gen.Bool)
-            .Sample((lives, damage, noise, isNoise) =>
+            .Seeded().Sample((lives, damage, noise, isNoise) =>
             {
                 var bytes = isNoise ? noise : LifeSet.Of(lives).Encode();
                 foreach (var (at, value) in damage)
@@ -69,7 +70,7 @@ public sealed class LifeSetTests
     /// removal.
     /// </summary>
     [Fact]
-    public void Without_LifeWhoseEveryWriteIsRemoved_IsWhatMergingTheRemovalGives() => Step.Execution.Sample(steps =>
+    public void Without_LifeWhoseEveryWriteIsRemoved_IsWhatMergingTheRemovalGives() => Step.Execution.Seeded().Sample(steps =>
     {
         var sites = LawTests.Run(steps, []);
         var all = sites.Aggregate((x, y) => x.Merge(y));
@@ -90,7 +91,7 @@ public sealed class LifeSetTests
     });
 
     [Fact]
-    public void Without_OneLifeOfSeveral_LeavesTheOthersWhole() => Step.Of(Gen.Const(6)).Sample(steps =>
+    public void Without_OneLifeOfSeveral_LeavesTheOthersWhole() => Step.Of(Gen.Const(6)).Seeded().Sample(steps =>
     {
         var all = LawTests.Run(steps, []).Aggregate((x, y) => x.Merge(y));
         var gone = Step.Lives[0];

@@ -21,7 +21,7 @@ public sealed class RemovableCounterTests
         (site, kind, name, number, deliver) => new Move(site, kind, "k" + name, number, deliver)).Array[1, 24];
 
     [Fact]
-    public void Merge_AnyStates_IsCommutativeAssociativeIdempotent() => Gen.Select(Moves, Gen.Int[1, 60]).Sample((moves, burst) =>
+    public void Merge_AnyStates_IsCommutativeAssociativeIdempotent() => Gen.Select(Moves, Gen.Int[1, 60]).Seeded().Sample((moves, burst) =>
     {
         var sites = Run(moves, burst, []);
         var (x, y, z) = (sites[0], sites[1], sites[2]);
@@ -34,7 +34,7 @@ public sealed class RemovableCounterTests
 
     [Fact]
     public void Deltas_AnyOrderGroupingAndDuplicates_ConvergeToTheMergedStates() =>
-        Gen.Select(Moves, Gen.Int[1, 40], Gen.Int).Sample((moves, burst, seed) =>
+        Gen.Select(Moves, Gen.Int[1, 40], Gen.Int).Seeded().Sample((moves, burst, seed) =>
         {
             var deltas = new List<Causal<Lines>>();
             var sites = Run(moves, burst, deltas);
@@ -58,7 +58,7 @@ public sealed class RemovableCounterTests
     /// back.
     /// </summary>
     [Fact]
-    public void Count_AnyExecutionWithoutFolding_IsWhatNoRemovalSaw() => Moves.Sample(moves =>
+    public void Count_AnyExecutionWithoutFolding_IsWhatNoRemovalSaw() => Moves.Seeded().Sample(moves =>
     {
         var sites = Enumerable.Range(0, 3).Select(_ => Causal<Lines>.Empty).ToArray();
         var models = Enumerable.Range(0, 3).Select(_ => new Model()).ToArray();
@@ -186,7 +186,7 @@ public sealed class RemovableCounterTests
     }
 
     [Fact]
-    public void Decoder_ArbitraryBytes_RefusesOrReadsACanonicalEncoding() => Gen.Byte.Array[0, 60].Sample(bytes =>
+    public void Decoder_ArbitraryBytes_RefusesOrReadsACanonicalEncoding() => Gen.Byte.Array[0, 60].Seeded().Sample(bytes =>
     {
         try
         {

@@ -203,7 +203,7 @@ public sealed class BadInputTests(ShopGateway gateway)
             ("POST", "/shop/carts/fuzz/items"), ("PUT", "/shop/products/fuzz"), ("PUT", "/shop/stock/fuzz"),
             ("POST", "/shop/stock/fuzz/reservations"), ("POST", "/shop/orders"),
         };
-        await Gen.Select(Gen.Int[0, endpoints.Length - 1], RandomJson.Text).SampleAsync(async (endpoint, json) =>
+        await Gen.Select(Gen.Int[0, endpoints.Length - 1], RandomJson.Text).Seeded().SampleAsync(async (endpoint, json) =>
         {
             var (method, path) = endpoints[endpoint];
             var answer = await Answer.SendAsync(gateway.Http, method, path, json);

@@ -14,7 +14,8 @@ public sealed class SessionTokenTests
     private static readonly SiteId Long = SiteId.Parse("a-long-site-name");
 
     [Fact]
-    public void Token_AnyWrites_RemembersTheNewestAndIsReadBack() => Gen.Select(Gen.ULong[0, 12], Gen.Bool).Array[0, 30].Sample(writes =>
+    public void Token_AnyWrites_RemembersTheNewestAndIsReadBack() => Gen.Select(Gen.ULong[0, 12], Gen.Bool).Array[0, 30]
+        .Seeded().Sample(writes =>
     {
         var token = SessionToken.Issue();
         var model = new List<WritePin>();
@@ -33,7 +34,7 @@ public sealed class SessionTokenTests
 
     [Fact]
     public void Token_DamagedInAnyWay_IsReplacedOrReadWhole() =>
-        Gen.Select(Gen.Int[0, 400], Gen.Char[" -~"], Gen.Int[0, 30]).Sample((at, c, cut) =>
+        Gen.Select(Gen.Int[0, 400], Gen.Char[" -~"], Gen.Int[0, 30]).Seeded().Sample((at, c, cut) =>
         {
             var sent = SessionToken.Issue().With(new WritePin(1, A)).With(new WritePin(2, Long)).ToString();
             var damaged = sent.ToCharArray();

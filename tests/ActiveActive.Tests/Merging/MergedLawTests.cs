@@ -14,7 +14,7 @@ public sealed class MergedLawTests
         .Array[1, 30];
 
     [Fact]
-    public void Changes_InAnyOrderGroupedAndTwice_GiveTheSameState() => Gen.Select(Steps, Gen.Int).Sample((steps, seed) =>
+    public void Changes_InAnyOrderGroupedAndTwice_GiveTheSameState() => Gen.Select(Steps, Gen.Int).Seeded().Sample((steps, seed) =>
     {
         var copies = new Copies<Basket>();
         var deltas = new List<Causal<MergedValue>>();
@@ -42,7 +42,7 @@ public sealed class MergedLawTests
     });
 
     [Fact]
-    public void Change_ReadAfterwards_IsWhatItMade() => Steps.Sample(steps =>
+    public void Change_ReadAfterwards_IsWhatItMade() => Steps.Seeded().Sample(steps =>
     {
         var copies = new Copies<Basket>();
         foreach (var step in steps)

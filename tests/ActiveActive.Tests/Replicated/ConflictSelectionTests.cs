@@ -12,7 +12,7 @@ public sealed class ConflictSelectionTests
         Gen.Select(Gen.Select(
             Gen.Int[0, 9], Gen.Int[0, 3], Gen.Int[0, 20], (
                 at, partition, name) => new ConflictMark(at, partition, $"{name}:g")).Array[0, 40], Gen.Int[1, 5], Gen.Int[1, 7])
-            .Sample((drawn, portion, most) =>
+            .Seeded().Sample((drawn, portion, most) =>
             {
                 var marks = drawn.Distinct().Order().ToArray();
                 bool IsWanted(ConflictMark mark) => mark.Name[0] != '1';

@@ -47,7 +47,7 @@ public sealed class SettledHistoryTests
     /// </summary>
     [Fact]
     public void Until_SiteGoesOnWriting_NeverNamesAWriteThatIsMissing() =>
-        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 1], Gen.Int[1, 50]).Array[1, 200].Sample(steps =>
+        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 1], Gen.Int[1, 50]).Array[1, 200].Seeded().Sample(steps =>
         {
             var (history, now) = (new SettledHistory(), Begin);
             var waiting = new[] { new List<long>(), new List<long>() };

@@ -25,7 +25,7 @@ public sealed class CartChangesTests
             Gen.Const(("observe", "", 0L)),
             Gen.Const(("merge", "", 0L)),
             Gen.Int[0, 3].Select(i => ("order", "", (long)i))), (site, what) => new Step(site, what.Item1, what.Item2, what.Item3));
-        step.Array[0, 40].Sample(steps =>
+        step.Array[0, 40].Seeded().Sample(steps =>
         {
             Causal<CartLines>[] carts = [Causal<CartLines>.Empty, Causal<CartLines>.Empty];
             Model[] models = [new(), new()];

@@ -15,7 +15,7 @@ public sealed class StockStateTests
     public void Stock_AnyHistory_NeverOversellsAndAnswersAsTheModel()
     {
         var step = Gen.Select(Gen.Int[0, 4], Gen.Int[0, 5], Gen.Long[1, 6]);
-        step.Array[0, 60].Sample(steps =>
+        step.Array[0, 60].Seeded().Sample(steps =>
         {
             var stock = new StockState();
             var model = new Model();

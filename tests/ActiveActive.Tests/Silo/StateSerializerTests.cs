@@ -44,7 +44,7 @@ public sealed class StateSerializerTests
         var json = Gen.Select(
             Gen.String[Gen.Char["{}[]\",:0123456789truefalsn \\\u0000é"], 0, 60],
             text => (byte[])[1, 0, 1, .. Encoding.UTF8.GetBytes(text)]);
-        Gen.OneOf(Gen.Byte.Array[0, 80], json).Sample(bytes =>
+        Gen.OneOf(Gen.Byte.Array[0, 80], json).Seeded().Sample(bytes =>
         {
             try
             {

@@ -10,7 +10,7 @@ public sealed class FrameTests
 {
     [Fact]
     public void Reader_ArbitraryBytes_EndsOrRefusesButNeverFailsOtherwise() =>
-        Gen.Byte.Array[0, 200].Sample(bytes =>
+        Gen.Byte.Array[0, 200].Seeded().Sample(bytes =>
         {
             try
             {
@@ -24,7 +24,7 @@ public sealed class FrameTests
 
     [Fact]
     public void Reader_AnySingleDamage_EndsOrRefusesButNeverFailsOtherwise() =>
-        Gen.Select(Gen.Int[0, Sample().WrittenCount - 1], Gen.Byte).Sample((at, value) =>
+        Gen.Select(Gen.Int[0, Sample().WrittenCount - 1], Gen.Byte).Seeded().Sample((at, value) =>
         {
             var bytes = Sample().WrittenSpan.ToArray();
             bytes[at] = value;
@@ -52,7 +52,8 @@ public sealed class FrameTests
 
     [Fact]
     public void Request_AnyLegalValue_RoundTrips() =>
-        Gen.Select(Gen.ULong, Gen.UInt[1, FrameWriter.MaxDeadlineMilliseconds], Gen.Byte.Array[0, 1024]).Sample((id, deadline, payload) =>
+        Gen.Select(Gen.ULong, Gen.UInt[1, FrameWriter.MaxDeadlineMilliseconds], Gen.Byte.Array[0, 1024])
+            .Seeded().Sample((id, deadline, payload) =>
         {
             var writer = new ArrayBufferWriter<byte>();
             FrameWriter.Request(writer, id, "strong.append", deadline, payload);

@@ -90,7 +90,7 @@ public sealed class StoreJudgeTests
     }
 
     [Fact]
-    public void Store_WhateverIsSeen_ChangesOnlyWithCause() => Gen.Int[0, 5].Array[1, 200].Sample(looks =>
+    public void Store_WhateverIsSeen_ChangesOnlyWithCause() => Gen.Int[0, 5].Array[1, 200].Seeded().Sample(looks =>
         Assert.Null(Check(looks, (judge, look) => judge.Look(look))));
 
     /// <summary>The check above catches a judge that mistakes idleness for silence, and one that accepts any reply.</summary>

@@ -179,7 +179,7 @@ public sealed class CallProgressTests
     /// </summary>
     [Fact]
     public void Call_AnyFailures_NeverCrossesSitesAfterAnUnknownOutcome() =>
-        Gen.Select(Gen.Bool, Gen.Bool, Gen.Bool, Gen.Int[-1, 5].Array[1, 30]).Sample((readOnly, idempotent, owned, failures) =>
+        Gen.Select(Gen.Bool, Gen.Bool, Gen.Bool, Gen.Int[-1, 5].Array[1, 30]).Seeded().Sample((readOnly, idempotent, owned, failures) =>
         {
             var call = new CallProgress(Both, readOnly, idempotent, owned, 7);
             int? unknownAt = null;

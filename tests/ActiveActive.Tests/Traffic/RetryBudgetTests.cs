@@ -29,7 +29,8 @@ public sealed class RetryBudgetTests
 
     [Fact]
     public void Budget_AnyHistory_KeepsRetriesWithinTheShare() =>
-        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 5], Gen.Select(Gen.Bool, Gen.Int[0, 2]).Array[1, 400]).Sample((tenths, reserve, steps) =>
+        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 5], Gen.Select(Gen.Bool, Gen.Int[0, 2]).Array[1, 400])
+            .Seeded().Sample((tenths, reserve, steps) =>
         {
             var budget = new RetryBudget(tenths / 10.0, reserve);
             var second = 1_000L;

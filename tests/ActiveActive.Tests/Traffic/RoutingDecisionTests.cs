@@ -47,7 +47,8 @@ public sealed class RoutingDecisionTests
     }
 
     [Fact]
-    public void Table_Weights_ShareInProportionAndKeepAKeyInPlace() => Gen.Int[0, 1000].Array[3].Where(w => w.Sum() > 0).Sample(weights =>
+    public void Table_Weights_ShareInProportionAndKeepAKeyInPlace() => Gen.Int[0, 1000].Array[3].Where(w => w.Sum() > 0)
+        .Seeded().Sample(weights =>
     {
         var policy = TrafficPolicy.Initial with { Weights = Sites.Zip(weights).ToImmutableSortedDictionary(p => p.First, p => p.Second) };
         var snapshot = Snapshot("up up up", policy);
@@ -60,7 +61,8 @@ public sealed class RoutingDecisionTests
 
     [Fact]
     public void Table_Any_NamesEverySiteAtMostOnceAndNeverNone() =>
-        Gen.Select(Gen.Int[0, 2].Array[3], Gen.Bool.Array[3], Gen.Int[-1, 2], Gen.UInt).Sample((health, drained, preferred, hash) =>
+        Gen.Select(Gen.Int[0, 2].Array[3], Gen.Bool.Array[3], Gen.Int[-1, 2], Gen.UInt)
+            .Seeded().Sample((health, drained, preferred, hash) =>
         {
             var policy = TrafficPolicy.Initial with { Drained = [.. Sites.Where((_, i) => drained[i])] };
             var table = new TrafficSnapshot(1, policy, Sites, 0, [.. health.Select(h => (SiteHealth)h)]).Table;
@@ -93,7 +95,7 @@ public sealed class RoutingDecisionTests
     [Fact]
     public void PolicyVersion_Concurrent_IsTotallyOrdered() =>
         Gen.Select(Gen.Long[0, 3], Gen.Int[0, 3].Select(i => $"{i}"), Gen.Long[0, 3], Gen.Int[0, 3].Select(i => $"{i}"))
-        .Sample((c1, o1, c2, o2) =>
+        .Seeded().Sample((c1, o1, c2, o2) =>
         {
             var (one, two) = (new PolicyVersion(c1, o1), new PolicyVersion(c2, o2));
             Assert.Equal(one == two, one.CompareTo(two) == 0);

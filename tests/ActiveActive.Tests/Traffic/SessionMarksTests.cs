@@ -11,7 +11,8 @@ public sealed class SessionMarksTests
 
     /// <summary>However the clocks of gateways differ: the newest write at each site is remembered.</summary>
     [Fact]
-    public void Marks_AnyWrites_AreTheNewestOfEachSite() => Gen.Select(Gen.Int[0, 2], Gen.Int[-300, 5000]).Array[1, 50].Sample(writes =>
+    public void Marks_AnyWrites_AreTheNewestOfEachSite() => Gen.Select(Gen.Int[0, 2], Gen.Int[-300, 5000]).Array[1, 50]
+        .Seeded().Sample(writes =>
     {
         var (marks, now, newest) = (SessionMarks.None, Begin, new Dictionary<SiteId, long>());
         foreach (var (site, pause) in writes)
@@ -37,7 +38,7 @@ public sealed class SessionMarksTests
     }
 
     [Fact]
-    public void Bytes_OfAnythingElse_AreNoMarks() => Gen.Byte.Array[0, 60].Sample(bytes =>
+    public void Bytes_OfAnythingElse_AreNoMarks() => Gen.Byte.Array[0, 60].Seeded().Sample(bytes =>
     {
         if (SessionMarks.TryRead(bytes) is { } read) Assert.Equal(bytes, read.ToBytes());
     });

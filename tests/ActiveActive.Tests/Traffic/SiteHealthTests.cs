@@ -91,7 +91,7 @@ public sealed class SiteHealthTests
     /// answers since the last failure.
     /// </summary>
     [Fact]
-    public void Site_AnyObservations_ChangesOnlyWithCause() => Gen.Int[0, 4].Array[1, 60].Sample(observations =>
+    public void Site_AnyObservations_ChangesOnlyWithCause() => Gen.Int[0, 4].Array[1, 60].Seeded().Sample(observations =>
     {
         var options = new SiteHealthOptions { FailuresToDown = 4, SuccessesToUp = 2 };
         var site = new SiteHealthMachine(options);
