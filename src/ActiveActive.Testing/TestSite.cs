@@ -175,6 +175,7 @@ public sealed class TestSite
                 : Task.CompletedTask,
             provider.GetRequiredService<ILogger<FatalErrors>>())));
         builder.Extend(_configure);
+        builder.Services.AddHostedService<FailedStart>();
         app = builder.Build();
         try
         {
@@ -183,7 +184,6 @@ public sealed class TestSite
         }
         catch
         {
-            // Disposed of without a stop, Orleans' grain directory would spin for as long as the process lives.
             await app.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await app.DisposeAsync().ConfigureAwait(false);
             throw;

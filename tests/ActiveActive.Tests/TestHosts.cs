@@ -1,8 +1,11 @@
 using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
+using ActiveActive.Testing;
 using ActiveActive.Tests;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using OpenTelemetry.Metrics;
 using Orleans.Configuration;
+using Orleans.Serialization.TypeSystem;
 
 [assembly: AssemblyFixture(typeof(TestHosts))]
 
@@ -13,6 +16,10 @@ namespace ActiveActive.Tests;
 public sealed class TestHosts : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>, IDisposable
 {
     private readonly IDisposable _subscription;
+    private readonly ConditionalWeakTable<object, object?> _meterScopesOfSilos = [];
+
+    /// <summary>Each host would otherwise search all assemblies for the same names.</summary>
+    private readonly TypeResolver _types = new CachedTypeResolver();
 
     public TestHosts() => _subscription = DiagnosticListener.AllListeners.Subscribe(this);
 
@@ -24,12 +31,10 @@ public sealed class TestHosts : IObserver<DiagnosticListener>, IObserver<KeyValu
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (value is { Key: "HostBuilding", Value: IHostBuilder host })
-            host.ConfigureServices(services =>
-            {
-                if (services.Any(service => service.ServiceType == typeof(Orleans.Runtime.Silo)))
-                    services.AddHostedService<FailedStart>().PostConfigure<GrainDirectoryOptions>(Shrink);
-            });
+        if (value is { Key: "HostBuilding", Value: IHostBuilder builder }) builder.ConfigureServices(Lighten);
+        if (value is { Key: "HostBuilt", Value: IHost { Services: var services } }
+            && services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(Orleans.Runtime.Silo)))
+            _meterScopesOfSilos.Add(services.GetRequiredService<IMeterFactory>(), null);
     }
 
     public void OnCompleted()
@@ -48,23 +53,23 @@ public sealed class TestHosts : IObserver<DiagnosticListener>, IObserver<KeyValu
         if (options.CacheSize == GrainDirectoryOptions.DEFAULT_CACHE_SIZE) options.CacheSize = 10_000;
     }
 
-    /// <summary>Stops a silo that failed to start: its grain directory would spin for ever. It is the last service to be started.</summary>
-    private sealed class FailedStart(Orleans.Runtime.Silo silo) : IHostedService, IAsyncDisposable
+    private void Lighten(IServiceCollection services)
     {
-        private bool _hasStarted;
+        if (Has<TypeResolver>()) services.AddSingleton(_types);
+        if (Has<MeterProvider>()) services.ConfigureOpenTelemetryMeterProvider(DropOtherSilos);
+        if (!Has<Orleans.Runtime.Silo>()) return;
+        services.PostConfigure<GrainDirectoryOptions>(Shrink);
+        // A TestSite has to end its own, as it does for users.
+        if (!services.Any(service => service.ImplementationInstance is TestClock)) services.AddHostedService<FailedStart>();
 
-        public Task StartAsync(CancellationToken cancellationToken)
-        {
-            _hasStarted = true;
-            return Task.CompletedTask;
-        }
+        bool Has<T>() => services.Any(service => service.ServiceType == typeof(T));
+    }
 
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public async ValueTask DisposeAsync()
-        {
-            if (!_hasStarted)
-                await silo.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+    /// <summary>An exporter listens to the whole process, and would set 10 MB aside for each silo in it.</summary>
+    private void DropOtherSilos(IServiceProvider services, MeterProviderBuilder meters)
+    {
+        var own = services.GetRequiredService<IMeterFactory>();
+        meters.AddView(instrument => instrument.Meter.Scope is { } scope && scope != own && _meterScopesOfSilos.TryGetValue(scope, out _)
+            ? MetricStreamConfiguration.Drop : null);
     }
 }

@@ -26,7 +26,7 @@ public static class ActiveActiveSilo
         var memory = LoneSite.IsMeant(builder.Configuration) ? LoneSite.Add(builder.Services) : null;
         var mayHaveMembers = configure is not null || builder.Configuration.GetSection("Orleans:Clustering").Exists();
         var settings = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
-        ExplainFailures(settings);
+        ExplainFailures(settings.Silo.OperationsUrl);
         // Ahead of ours, the application's filters would also run where a call is only forwarded.
         var filters = builder.Services.Where(service => service.ServiceType == typeof(IIncomingGrainCallFilter)).ToList();
         filters.ForEach(filter => builder.Services.Remove(filter));
@@ -43,7 +43,7 @@ public static class ActiveActiveSilo
     }
 
     /// <summary>The explanation lasts as long as the process, so its closure must not be one that also holds the application.</summary>
-    private static void ExplainFailures(SiloSettings settings) => StartMistakes.Tell(error => StartFailure.Explain(error, settings));
+    private static void ExplainFailures(string operationsUrl) => StartMistakes.Tell(error => StartFailure.Explain(error, operationsUrl));
 
     /// <summary>
     /// Turns failed grain calls into problem documents (RFC 9457). <c>type</c> identifies the failure, and <c>outcome</c> says whether the

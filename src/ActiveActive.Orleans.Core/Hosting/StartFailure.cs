@@ -14,16 +14,16 @@ internal static class StartFailure
     private const string Keys = "Silo:OperationsUrl / SiteLink:ListenUrl";
 
     /// <summary>The error to show the operator; null for an unrecognised failure, which keeps its stack trace.</summary>
-    public static Exception? Explain(Exception error, SiloSettings settings)
+    public static Exception? Explain(Exception error, string operationsUrl)
     {
         var causes = Causes(error).ToArray();
         var socket = causes.OfType<SocketException>().FirstOrDefault()?.SocketErrorCode;
         // The server's own message names the address.
         if (causes.Any(c => c is AddressInUseException) || socket == SocketError.AddressAlreadyInUse)
-            return new ConfigurationException(Keys, settings.Silo.OperationsUrl, $"{error.Message} Choose another port.");
+            return new ConfigurationException(Keys, operationsUrl, $"{error.Message} Choose another port.");
         if (socket is SocketError.AddressNotAvailable or SocketError.AccessDenied)
             return new ConfigurationException(
-                Keys, settings.Silo.OperationsUrl, $"{error.Message}: not an address this process may listen on.");
+                Keys, operationsUrl, $"{error.Message}: not an address this process may listen on.");
         if (causes.OfType<OrleansConfigurationException>().FirstOrDefault() is { } refused)
             return new ConfigurationException(
                 [new ConfigurationProblem("configuration", null, InOurWords(refused.Message)) { IsKeyWrong = true }]);

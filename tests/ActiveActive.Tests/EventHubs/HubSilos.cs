@@ -96,7 +96,6 @@ internal sealed class HubSilos : IAsyncDisposable
         }
         catch
         {
-            await UnfinishedStart.EndAsync(host.Services);
             host.Dispose();
             throw;
         }

@@ -30,8 +30,6 @@ public sealed class Sheet
 
 public abstract class Scripted : Grain, IScripted, IStrongRemindable
 {
-    internal static ConcurrentDictionary<Guid, Func<Scripted, Task<string>>> Scripts { get; } = [];
-
     /// <summary>What the grains of a key do when a reminder fires.</summary>
     internal static ConcurrentDictionary<string, Func<Scripted, Task>> Ticks { get; } = [];
 
@@ -41,7 +39,7 @@ public abstract class Scripted : Grain, IScripted, IStrongRemindable
 
     internal IGrainFactory Grains => GrainFactory;
 
-    public Task<string> RunAsync(Guid script) => Scripts[script](this);
+    public Task<string> RunAsync(Guid script) => GrainScripts.RunAsync(script, this);
 
     public Task SendAsync(Guid script) => RunAsync(script);
 
@@ -112,12 +110,7 @@ internal readonly record struct Script<TGrain>(IScripted Grain) where TGrain : S
 
     public Task<string> TransactAsync<TResult>(Func<TGrain, Task<TResult>> body) => Grain.TransactAsync(Add(body));
 
-    private static Guid Add<TResult>(Func<TGrain, Task<TResult>> body)
-    {
-        var id = Guid.NewGuid();
-        Scripted.Scripts[id] = async grain => $"{await body((TGrain)grain)}";
-        return id;
-    }
+    private static Guid Add<TResult>(Func<TGrain, Task<TResult>> body) => GrainScripts.Add(body);
 }
 
 internal static class Scripts

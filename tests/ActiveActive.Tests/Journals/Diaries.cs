@@ -50,15 +50,13 @@ public sealed class DiaryView
 
 public abstract class Diary : JournaledGrain<DiaryView, IHappening>, IDiary
 {
-    internal static ConcurrentDictionary<Guid, Func<Diary, Task<string>>> Scripts { get; } = [];
-
     internal (int Version, int Digest) Now => (Version, State.Digest);
 
     internal DiaryView View => State;
 
     internal int Tentative => TentativeState.Digest;
 
-    public Task<string> RunAsync(Guid script) => Scripts[script](this);
+    public Task<string> RunAsync(Guid script) => GrainScripts.RunAsync(script, this);
 
     internal void Raise(params IEnumerable<IHappening> events) => RaiseEvents(events);
 
@@ -114,12 +112,7 @@ internal static class Diaries
     public static IDiary Diary(this IGrainFactory grains, string key, string type = nameof(LogDiary)) =>
         grains.GetGrain<IDiary>(GrainId.Create($"test.{type}", key));
 
-    public static Task<string> AskAsync<T>(this IDiary diary, Func<Diary, Task<T>> body)
-    {
-        var id = Guid.NewGuid();
-        Journals.Diary.Scripts[id] = async grain => $"{await body(grain)}";
-        return diary.RunAsync(id);
-    }
+    public static Task<string> AskAsync<T>(this IDiary diary, Func<Diary, Task<T>> body) => diary.RunAsync(GrainScripts.Add(body));
 
     public static Task<string> ReadAsync(this IDiary diary, Func<Diary, object> read) => diary.AskAsync(g => Task.FromResult(read(g)));
 
