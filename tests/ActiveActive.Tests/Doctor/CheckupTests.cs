@@ -12,7 +12,7 @@ namespace ActiveActive.Tests.Doctor;
 public sealed class CheckupTests
 {
     /// <summary>Its instruments have the names of the product's.</summary>
-    internal const string MeterOfImitations = "Imitations";
+    private const string MeterOfImitations = "Imitations";
 
     private static readonly EventWatch Knocks = new("Knocks", (n, who) => $"heard {Watches.Count(n, "knock")} of {who}", "") { Least = 3 };
     private static readonly DateTime Noon = new(2030, 1, 1, 12, 0, 0, DateTimeKind.Utc);

@@ -145,7 +145,7 @@ public sealed class DoctorFaultTests
         var (grains, next) = (world.Sites.A.Grains, 0);
 
         await world.FindingWhileAsync(
-            () => Assert.ThrowsAnyAsync<Exception>(() => grains.GetGrain<IBroken>($"{++next}").Write(1)), "ActivationsFail");
+            () => Assert.ThrowsAsync<InvalidOperationException>(() => grains.GetGrain<IBroken>($"{++next}").Write(1)), "ActivationsFail");
         var unreadable = await world.FindingWhileAsync(
             () => Assert.ThrowsAsync<SchemaTooNewException>(() => grains.GetGrain<ILimitedPlain>("new").Write(1)), "StateUnreadable");
 

@@ -24,7 +24,7 @@ public sealed partial class MetricsReferenceTests(ShopGateway shop)
         // The doctor's watches name instruments of others, too.
         var sources = string.Concat(Manual.Files("*.cs", "src").Where(file => Path.GetFileName(file) != "Watches.cs").Select(Manual.Read));
         // The process also has the instruments of Orleans, of the runtime and of other tests.
-        var instruments = (await PublishedAsync()).Where(i => sources.Contains($"\"{i.Name}\"", StringComparison.Ordinal)).ToArray();
+        var instruments = (await PublishedAsync()).Where(i => IsNamed(i.Meter.Name) && IsNamed(i.Name)).DistinctBy(i => i.Name).ToArray();
         var unseen = Created().Matches(sources).Select(m => m.Groups[1].Value).Except(instruments.Select(i => i.Name)).ToArray();
         Assert.True(unseen.Length == 0, $"{nameof(PublishedAsync)} must also start what creates {string.Join(", ", unseen)}.");
 
@@ -35,17 +35,16 @@ public sealed partial class MetricsReferenceTests(ShopGateway shop)
             from i in instruments
             select new[] { $"`{exported[i.Name].Name}`<br>`{i.Name}`", exported[i.Name].Kind, UnitOf(i), "TAGS", i.Description ?? "" },
             compared: 3);
+
+        bool IsNamed(string name) => sources.Contains($"\"{name}\"", StringComparison.Ordinal);
     }
 
     /// <summary>Starts every part that has instruments, and lists those.</summary>
     private async Task<IEnumerable<Instrument>> PublishedAsync()
     {
-        var published = new ConcurrentDictionary<string, Instrument>(StringComparer.Ordinal);
+        var published = new ConcurrentDictionary<(string Meter, string Name), Instrument>();
         using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (instrument.Meter.Name != Doctor.CheckupTests.MeterOfImitations) published.TryAdd(instrument.Name, instrument);
-        };
+        listener.InstrumentPublished = (instrument, _) => published.TryAdd((instrument.Meter.Name, instrument.Name), instrument);
         listener.Start(); // also reports what exists already, such as the running gateway's
         CreateStaticInstruments();
         shop.Sites[0].Services.GetRequiredService<ShopMetrics>();

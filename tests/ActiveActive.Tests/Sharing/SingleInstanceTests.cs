@@ -70,7 +70,7 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
             sites.A.Clock.Advance(engine.Options.Timings.Duration * 2);
             Assert.True(activation.Lease!.Held.IsServing);
             Assert.False(activation.IsReady);
-            Assert.ThrowsAny<ActiveActiveException>(() => grain.GetFencingToken());
+            Assert.Throws<ArbiterUnreachableException>(() => grain.GetFencingToken());
             ticking = filter.Invoke((IIncomingGrainCallContext)late);
         }
 
@@ -87,7 +87,9 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
 
         sites.Sites.Cut();
 
-        await Assert.ThrowsAnyAsync<ActiveActiveException>(() => sites.B.Grains.Script<InField>(_key).ReadAsync(g => ++g.Count));
+        var refusal = await Assert.ThrowsAnyAsync<ActiveActiveException>(
+            () => sites.B.Grains.Script<InField>(_key).ReadAsync(g => ++g.Count));
+        Assert.Contains(refusal.Slug, new[] { ErrorSlugs.NotOwnerReachable, ErrorSlugs.OutcomeUnknown });
         Assert.Equal("3", await sites.A.Grains.Script<InField>(_key).ReadAsync(g => ++g.Count));
     }
 

@@ -120,9 +120,12 @@ public sealed class SiteStoreTests : IAsyncLifetime
         Assert.Equal(2, await note.Read());
     }
 
-    private static Task<bool> WrittenAsync(INoteGrain note, int value) => Strong.Retry.UntilOwnedAsync(async () =>
-    {
-        await note.Write(value);
-        return true;
-    });
+    /// <summary>A server that lacks the last write has another ETag, and Orleans then has the grain read again.</summary>
+    private static Task<bool> WrittenAsync(INoteGrain note, int value) => Strong.Retry.WhileAsync(
+        async () =>
+        {
+            await note.Write(value);
+            return true;
+        },
+        error => error is Orleans.Storage.InconsistentStateException || Strong.Retry.IsUnavailable(error));
 }

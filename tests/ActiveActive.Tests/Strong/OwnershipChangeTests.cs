@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using static ActiveActive.Tests.Strong.StrongWorld;
@@ -186,14 +185,12 @@ public sealed class OwnershipChangeTests
     [Fact]
     public async Task SiloStops_InGoodOrder_ItsGroupsAreHandedOver()
     {
-        await using var world = await StrongWorld.StartAsync();
+        await using var world = await StrongWorld.StartAsync(timings: OutlastingLease);
         var held = world.Groups.Where(g => world.ServerOf(g)?.Name == "a-2").ToDictionary(g => g, g => world.Record(g).Epoch);
         Assert.NotEmpty(held);
 
-        var began = Stopwatch.GetTimestamp();
         await world.StopAsync("a-2");
         await world.UntilAsync("site a serves everything", () => world.Groups.All(g => world.ServerOf(g)?.Name == "a-1"));
-        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, StrongWorld.Patient.HolderSpan);
 
         // A group that was moving to a-2 as it stopped has gone there and back.
         foreach (var (group, epoch) in held) Assert.InRange(world.Record(group).Epoch.Value, epoch.Next.Value, epoch.Next.Value + 2);

@@ -1,11 +1,25 @@
+using ActiveActive.Transactions;
+using Orleans.Runtime.Messaging;
+
 namespace ActiveActive.Tests.Strong;
 
 /// <summary>A caller that retries when the failure says it is safe.</summary>
 internal static class Retry
 {
-    /// <summary>Repeats an idempotent call until it is answered.</summary>
-    public static Task<T> UntilOwnedAsync<T>(Func<Task<T>> call) =>
-        WhileAsync(call, error => error is ActiveActiveException or TimeoutException or OrleansException);
+    /// <summary>Repeats an idempotent call while its owner is away or changing. Any other failure fails the test.</summary>
+    public static Task<T> UntilOwnedAsync<T>(Func<Task<T>> call) => WhileAsync(call, IsUnavailable);
+
+    /// <summary>Whether a failure says that a silo, a store or the arbiter could not be reached.</summary>
+    public static bool IsUnavailable(Exception error) => TransactionFailures.Translate(error) switch
+    {
+        TransactionRefusedException refused => refused.IsTransient,
+        ActiveActiveException ours => ours.Slug
+            is ErrorSlugs.NotOwnerReachable or ErrorSlugs.ArbiterUnreachable or ErrorSlugs.SiteUnavailable or ErrorSlugs.OutcomeUnknown,
+        TimeoutException or SiloUnavailableException or OrleansMessageRejectionException or ConnectionFailedException => true,
+        // Orleans wraps what a storage provider throws.
+        OrleansException { InnerException: { } cause } => IsUnavailable(cause),
+        _ => false,
+    };
 
     /// <summary>Repeats an idempotent call while it fails in a way that may pass.</summary>
     public static async Task<T> WhileAsync<T>(Func<Task<T>> call, Func<Exception, bool> mayPass)

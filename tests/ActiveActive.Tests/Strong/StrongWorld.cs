@@ -30,6 +30,13 @@ internal sealed class StrongWorld : IAsyncDisposable
         RejoinEvery = TimeSpan.FromMilliseconds(200),
     };
 
+    /// <summary>For tests that must not wait for a lease: their waits would give up first.</summary>
+    public static readonly LeaseTimings OutlastingLease = new()
+    {
+        Duration = 3 * Limit, RenewEvery = Patient.RenewEvery, StoreFreshness = Patient.StoreFreshness, SiteGrace = Patient.SiteGrace,
+        PeerSilence = Patient.PeerSilence, RejoinEvery = Patient.RejoinEvery,
+    };
+
     /// <summary>For tests that wait for the lease of a dead or isolated silo to expire, while its site lives on.</summary>
     public static readonly LeaseTimings ShortLease = Short(siteGrace: LastResort.Limit, peerSilence: LastResort.Limit);
 
