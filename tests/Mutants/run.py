@@ -3,6 +3,7 @@
 
 All mutants go into one build of a clone of HEAD, each behind an environment variable. The simulations have their own mutants."""
 import argparse
+import functools
 import os
 import subprocess
 import sys
@@ -14,6 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans.Core"
 REPLICATED, TRAFFIC = "src/ActiveActive.Replication", "src/ActiveActive.Traffic"
 A_TEST_FAILED = 2
+PROJECTS = [f"ActiveActive.{kind}Tests" for kind in ("", "Site", "Scenario", "Tool", "Campaign")]
 
 
 class Mutant(NamedTuple):
@@ -133,9 +135,23 @@ def mutated(root: Path, mutant: Mutant) -> str:
     return source.replace(mutant.code, mutant.broken.replace("MUTANT", is_on).replace("CODE", mutant.code))
 
 
-def run_tests(clone: Path, mutant: str, tests: set[str]) -> subprocess.CompletedProcess[str]:
+@functools.cache
+def sources(project: str) -> list[tuple[str, str]]:
+    return [(file.stem, file.read_text()) for file in (ROOT / "tests" / project).rglob("*.cs")]
+
+
+def project_of(test: str) -> str:
+    """A test among the fixtures runs in the project that inherits it."""
+    wanted = next((f" : {name}" for name, code in sources("ActiveActive.TestFixtures") if f" {test}" in code), f" {test}")
+    found = [project for project in PROJECTS if any(wanted in code for _, code in sources(project))]
+    if len(found) != 1:
+        sys.exit(f"one project must have a test whose name begins with {test}, and {len(found)} do. Adapt its mutant to the tests.")
+    return found[0]
+
+
+def run_tests(clone: Path, project: str, mutant: str, tests: set[str]) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [clone / "artifacts/bin/ActiveActive.Tests/release/ActiveActive.Tests", "--filter-method", *(f"*.{test}*" for test in tests)],
+        [clone / f"artifacts/bin/{project}/release/{project}", "--filter-method", *(f"*.{test}*" for test in tests)],
         env={**os.environ, "ACTIVE_MUTANT": mutant}, capture_output=True, text=True, check=False)
 
 
@@ -143,14 +159,14 @@ def hunt(clone: Path, chosen: list[Mutant]) -> int:
     subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
     for mutant in [*chosen, IMPATIENCE]:
         (clone / mutant.file).write_text(mutated(clone, mutant))
-    print("building", flush=True)
-    subprocess.run(
-        ["dotnet", "build", "-c", "Release", "-v", "quiet", "tests/ActiveActive.Tests", "-p:FullBuild=false"], cwd=clone, check=True)
-    if (control := run_tests(clone, "", {mutant.test for mutant in chosen})).returncode != 0:
-        sys.exit(f"{control.stdout}\nthe tests fail without a mutant")
+    for project in sorted({project_of(mutant.test) for mutant in chosen}):
+        print(f"building {project}", flush=True)
+        subprocess.run(["dotnet", "build", "-c", "Release", "-v", "quiet", f"tests/{project}", "-p:FullBuild=false"], cwd=clone, check=True)
+        if (control := run_tests(clone, project, "", {mutant.test for mutant in chosen})).returncode != 0:
+            sys.exit(f"{control.stdout}\nthe tests fail without a mutant")
     survivors = 0
     for mutant in chosen:
-        is_caught = run_tests(clone, mutant.name, {mutant.test}).returncode == A_TEST_FAILED
+        is_caught = run_tests(clone, project_of(mutant.test), mutant.name, {mutant.test}).returncode == A_TEST_FAILED
         survivors += not is_caught
         print(f"{mutant.name}: {'caught by' if is_caught else 'SURVIVED'} {mutant.test}", flush=True)
     print(f"{len(chosen) - survivors} caught, {survivors} survived")
@@ -160,13 +176,15 @@ def hunt(clone: Path, chosen: list[Mutant]) -> int:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("prefix", nargs="*", default=[""], help="only the mutants whose names begin so, e.g. S18")
-    parser.add_argument("--check", action="store_true", help="only see that each still fits the code")
+    parser.add_argument("--check", action="store_true", help="only see that each still fits the code, and has its test")
     arguments = parser.parse_args()
     chosen = [mutant for mutant in MUTANTS if mutant.name.startswith(tuple(arguments.prefix))]
     if not chosen:
         parser.error(f"no mutant's name begins with {' or '.join(arguments.prefix)}")
     for mutant in [*chosen, IMPATIENCE]:
         mutated(ROOT, mutant)
+    for mutant in chosen:
+        project_of(mutant.test)
     if not arguments.check:
         with tempfile.TemporaryDirectory(prefix="mutants-") as folder:
             sys.exit(1 if hunt(Path(folder) / "clone", chosen) else 0)

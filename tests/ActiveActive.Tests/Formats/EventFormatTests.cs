@@ -4,6 +4,7 @@ using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using Confluent.Kafka;
 using Orleans.Runtime;
+using static ActiveActive.Tests.Formats.FormatSamples;
 
 namespace ActiveActive.Tests.Formats;
 
@@ -15,15 +16,6 @@ public sealed class EventFormatTests
         Origin = SiteId.Parse("a"), Incarnation = "a0", Partition = 7, Number = new ShipNumber(12, 11), Grain = "cart/1", State = "cart",
         Schema = 2,
         Interval = new ShipInterval("a/a0/1", 3, 5), Since = 1_700_000_000_000, Delta = "delta"u8.ToArray(),
-    };
-
-    /// <summary>A name that lost against another.</summary>
-    internal static ConflictRecord Conflict { get; } = new()
-    {
-        Id = "0123456789abcdef01234567", At = DateTimeOffset.UnixEpoch.AddDays(20_000), Rule = "latest-wins", Path = "name", Schema = 1,
-        Replay = "again"u8.ToArray(),
-        Kept = new ConflictSide("a", "a/a0/1:3", DateTimeOffset.UnixEpoch.AddDays(19_999), "new"),
-        Discarded = new ConflictSide("b", "b/b0/1:4", null, "old"),
     };
 
     [Fact]

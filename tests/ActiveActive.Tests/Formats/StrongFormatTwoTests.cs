@@ -3,6 +3,7 @@ using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
+using static ActiveActive.Tests.Formats.FormatSamples;
 
 namespace ActiveActive.Tests.Formats;
 
@@ -10,22 +11,9 @@ namespace ActiveActive.Tests.Formats;
 /// <remarks>Format 1 is still written and means something else, so these samples have names of their own.</remarks>
 public sealed class StrongFormatTwoTests
 {
-    internal const string Term = "0123456789ab";
-    internal const string Before = "The quick brown fox jumps over the lazy dog, while five boxing wizards jump quickly and my box is "
-        + "packed with liquor jugs. How vexingly daft zebras run! Sphinx of black quartz, judge my vow.";
-
     private const string ShownRecord = "f7021d5ca499cf221d9c18e92e5df3c7=result at 1728000000000";
 
     private static readonly StoreHolder Holder = new("b0", new(7), "nonce");
-
-    internal static string After { get; } = Before.Replace("liquor", "milk", StringComparison.Ordinal);
-
-    internal static byte[] Patch { get; } = BytePatch.Between(Bytes(Before), Bytes(After))!;
-
-    internal static StoredResult Result { get; } =
-        StoredResult.Create(OperationId.Parse("o1"), DateTimeOffset.UnixEpoch.AddDays(20_000), "result"u8);
-
-    internal static StoredRecord ResultRecord { get; } = new(StoredRecord.KeyOf("stock/x", Result.Operation), Result.Record);
 
     [Fact]
     public void PatchOfAState() => Capture.Holds(
@@ -120,10 +108,6 @@ public sealed class StrongFormatTwoTests
         StoreCodec.EncodeStanding(writer, standing);
         return writer.WrittenSpan.ToArray();
     }
-
-    internal static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
-
-    internal static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
     private static void HoldsRequest(string format, CellRequest request) => Capture.Holds(
         format, 1, StoreCodec.EncodeCells(new(3), Holder, request), bytes => StoreCodec.DecodeCells(bytes),

@@ -14,7 +14,7 @@ namespace ActiveActive.Tests.Fuzzing;
 /// <summary>The decoders of strong state: messages to the other site's store, log entries, and what the arbiter keeps and says.</summary>
 internal static class StrongTargets
 {
-    private static readonly byte[] Unpatched = StrongFormatTwoTests.Bytes(StrongFormatTwoTests.Before);
+    private static readonly byte[] Unpatched = FormatSamples.Bytes(FormatSamples.Before);
 
     public static FuzzTarget[] All =>
     [
@@ -35,7 +35,7 @@ internal static class StrongTargets
         {
             Seal = WithChecksums,
         },
-        new("backup-strong-record", [.. StrongStoredTests.RecordsInFormatTwo.Select(WriteRecord)], ReadRecords,
+        new("backup-strong-record", [.. FormatSamples.RecordsInFormatTwo.Select(WriteRecord)], ReadRecords,
             typeof(BackupException), typeof(FormatException), typeof(OverflowException)),
         Binary("prepared-state", b => PreparedState.TryDecode(b) ?? throw new FormatException(), prepared => prepared.Encode()),
         new("log-entry", Utf8("7:\u0004\0op-1body", "12:\0\0"), b => GroupLogStore.Decode(b, 1), typeof(FormatException)),

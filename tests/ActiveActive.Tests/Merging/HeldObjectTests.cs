@@ -11,7 +11,7 @@ public sealed class HeldObjectTests
     private readonly Merged _merged = new();
     private readonly ReplicatedPersistentState<Basket> _state;
 
-    private readonly ActivationLeaseTests.Context _context = ActivationLeaseTests.Context.Of(GrainId.Create("basket", "ann"));
+    private readonly StubGrainContext _context = StubGrainContext.Of(GrainId.Create("basket", "ann"));
 
     public HeldObjectTests()
     {

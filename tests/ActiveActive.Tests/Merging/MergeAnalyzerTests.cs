@@ -1,8 +1,4 @@
-using System.Collections.ObjectModel;
-using System.ComponentModel.DataAnnotations;
 using System.Reflection;
-using System.Runtime.Serialization;
-using System.Text.Json;
 using ActiveActive.Analyzers;
 using ActiveActive.Replication;
 using Microsoft.CodeAnalysis;
@@ -77,9 +73,6 @@ public sealed class MergeAnalyzerTests
 
     private static async Task JudgeAsync(string state, string grain, string? named)
     {
-        // The compiler is given what is loaded.
-        GC.KeepAlive(new[] { typeof(Newtonsoft.Json.JsonIgnoreAttribute), typeof(IgnoreDataMemberAttribute), typeof(IPersistentState<>) });
-        GC.KeepAlive(new[] { typeof(KeyAttribute), typeof(KeyedCollection<,>), typeof(JsonElement), typeof(Uri) });
         var compilation = CSharpCompilation.Create(
             "typed", [CSharpSyntaxTree.ParseText(
                 $$"""
@@ -95,8 +88,7 @@ public sealed class MergeAnalyzerTests
                 {{state}}
                 public sealed class {{grain}} { public object Used => state; }
                 """, cancellationToken: TestContext.Current.CancellationToken)],
-            AppDomain.CurrentDomain.GetAssemblies().Where(a => !a.IsDynamic && a.Location.Length > 0)
-                .Select(a => MetadataReference.CreateFromFile(a.Location)),
+            Compiling.References,
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
         using var bytes = new MemoryStream();
         var emitted = compilation.Emit(bytes, cancellationToken: TestContext.Current.CancellationToken);

@@ -13,13 +13,6 @@ public sealed class StaleReadAnalyzerTests
     private const string Store = "await hall.ChangeAsync(now => now with { Free = free - 1 });";
     private const string SoldOut = "if (hall.Value.Free == 0) return;";
 
-    private static readonly MetadataReference[] References =
-    [
-        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(file => Path.GetFileName(file).Split('.') is ["System" or "Orleans", ..] or ["ActiveActive", "Abstractions", _])
-            .Select(file => MetadataReference.CreateFromFile(file)),
-    ];
-
     [Theory]
     [InlineData($"var free = hall.Value.Free; await Pay(); {Store}")]
     [InlineData($"var free = await hall.ReadAsync(now => now.Free); await Pay(); {Store}")]
@@ -96,7 +89,7 @@ public sealed class StaleReadAnalyzerTests
                     private static Task<int> Price(int free) => Task.FromResult(free);
                 }
                 """)],
-            References, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
+            Compiling.References, new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
         Assert.DoesNotContain(compilation.GetDiagnostics(), problem => problem.Severity == DiagnosticSeverity.Error);
         return await compilation.WithAnalyzers([new StaleReadAnalyzer()]).GetAnalyzerDiagnosticsAsync();
     }

@@ -1,0 +1,133 @@
+using ActiveActive.Silo;
+using ActiveActive.Silo.InMemory;
+using ActiveActive.Testing;
+using Orleans.Configuration;
+using Orleans.Placement;
+using Orleans.Storage;
+using Orleans.Timers;
+
+namespace ActiveActive.Tests.Sharing;
+
+/// <summary>Nothing is per site in silence, and stating the intent ends each warning.</summary>
+public sealed class SharingReportTests
+{
+    private const string Strong = "Default=Strong";
+    private const string Local = "SiteLocal:0=ActiveActive.Tests.Sharing";
+
+    [Theory]
+    [InlineData(typeof(InField), "", "its own grain", Local)]
+    [InlineData(typeof(Inherits<>), "", "its own grain", Strong)]
+    [InlineData(typeof(PageWorker), "", "its own 'page'", Strong)]
+    [InlineData(typeof(HalfStrong), "", "its own 'rest'", Local)]
+    [InlineData(typeof(HalfStrong), "", "its own 'rest'", "KeepProviders:0=database")]
+    [InlineData(typeof(OneNameTwice), Strong, "'same' in 'pages' and 'database'", "KeepProviders:0=database")]
+    [InlineData(typeof(Unprovided), Strong, "no storage provider 'absent'", Local)]
+    [InlineData(typeof(Collecting), Strong, "Collecting stay in the site", "KeepProviders:0=Orleans.Journaling")]
+    [InlineData(typeof(Declared), Strong + " KeepProviders:0=pages", "memory storage", "SiteLocal:0=storage:pages")]
+    public async Task Grain_NotShared_HasOneWarningUntilASettingSaysSo(Type grain, string settings, string warning, string remedy)
+    {
+        Assert.Contains(warning, Assert.Single(Warnings(await ReadAsync(grain, settings))), StringComparison.Ordinal);
+        Assert.Empty(Warnings(await ReadAsync(grain, $"{settings} {remedy}")));
+    }
+
+    [Theory]
+    [InlineData(typeof(MarkedLocal), Strong, "per site ([SiteLocal])")]
+    [InlineData(typeof(LocalPage), "", "'page' is per site")]
+    [InlineData(typeof(Placed), Strong, "[PreferLocalPlacement] no longer")]
+    [InlineData(typeof(Paying), Strong, "a new grain needs both sites")]
+    public async Task Grain_AsIntended_IsToldWithoutAWarning(Type grain, string settings, string expected)
+    {
+        var report = await ReadAsync(grain, settings);
+
+        Assert.Contains(report, entry => entry.How.Contains(expected, StringComparison.Ordinal));
+        Assert.Empty(Warnings(report));
+    }
+
+    [Fact]
+    public async Task StreamsAndGrainServices_UntilListed_AreWarnedOf()
+    {
+        static void Add(ISiloBuilder silo) => silo.AddMemoryStreams("chat").Services.AddGrainService<Sweeper>();
+
+        var report = await ReadAsync(typeof(MarkedSingle), "", Add);
+
+        Assert.Equal(["service", "stream"], report.Where(entry => entry.Warning is not null).Select(entry => entry.Kind));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), $"{Local} SiteLocal:1=stream:chat", Add)));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), $"{Local} Strong:0=stream:chat", Add)));
+    }
+
+    [Fact]
+    public async Task Reminders_OfTheApplicationsOwnRegistry_AreWarnedOfUntilListed()
+    {
+        static void Add(ISiloBuilder silo) => silo.Services.AddSingleton<IReminderRegistry>(_ => throw new InvalidOperationException());
+
+        Assert.Single(Warnings(await ReadAsync(typeof(MarkedSingle), "", Add)));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), "SiteLocal:0=Orleans.Reminders", Add)));
+        Assert.Empty(Warnings(await ReadAsync(typeof(MarkedSingle), "", silo => silo.UseInMemoryReminderService())));
+    }
+
+    [Fact]
+    public async Task Storage_TwoDifferentDefaults_IsRefused() => Assert.Contains(
+        "are two providers",
+        (await Assert.ThrowsAsync<OrleansConfigurationException>(() => ReadAsync(typeof(Unnamed), Strong, silo => silo
+            .AddMemoryGrainStorageAsDefault().Services.AddSingleton(all => all.GetRequiredKeyedService<IGrainStorage>(Paged.Provider)))))
+        .Message,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public Task Storage_ListedAsLocalButNotKept_IsRefused() =>
+        Assert.ThrowsAsync<OrleansConfigurationException>(() => ReadAsync(typeof(Declared), $"{Strong} SiteLocal:0=storage:pages"));
+
+    [Fact]
+    public async Task Start_WithAnotherSite_WarnsOnceInEachSilo()
+    {
+        using var log = new TestLog();
+
+        await using var sites = await TwoSites.StartAsync(
+            options: new() { Log = log }, cancellationToken: TestContext.Current.CancellationToken);
+
+        string[] warnings = [.. log.Lines.Where(line => line.Contains("If this is intended", StringComparison.Ordinal))];
+        Assert.Equal(2, warnings.Count(line => line.StartsWith($"grain {typeof(InField)}:", StringComparison.Ordinal)));
+        Assert.All(warnings, line => Assert.StartsWith("grain ", line, StringComparison.Ordinal));
+    }
+
+    private static IEnumerable<string> Warnings(IEnumerable<SharingEntry> report) => report.Select(entry => entry.Warning).OfType<string>();
+
+    private static async Task<IReadOnlyList<SharingEntry>> ReadAsync(Type grain, string settings, Action<ISiloBuilder>? configure = null)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(
+            new() { Args = [.. settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(setting => $"--Sharing:{setting}")] });
+        builder.WebHost.UseKestrelCore();
+        builder.AddActiveActiveSilo(silo =>
+        {
+            silo.AddMemoryGrainStorage(Paged.Provider);
+            silo.Services.AddKeyedSingleton<IGrainStorage>("database", (_, _) => throw new InvalidOperationException("it would connect."));
+            configure?.Invoke(silo);
+        });
+        builder.Services.PostConfigure<GrainTypeOptions>(options =>
+        {
+            options.Classes.Clear();
+            options.Classes.Add(grain);
+        });
+        await using var app = builder.Build();
+        app.Services.GetRequiredService<InMemoryWorld>(); // so that it is disposed
+        ActivatorUtilities.CreateInstance<SharingCheck>(app.Services).ValidateConfiguration();
+        return app.Services.GetRequiredService<SharingReport>().Read();
+    }
+
+    // These are no grains, so that other tests' silos do not load them.
+    private sealed record HalfStrong(
+        [StrongState("half")] IPersistentState<Pouch> Half, [PersistentState("rest", "database")] IPersistentState<Pouch> Rest);
+
+    private sealed record OneNameTwice(
+        [PersistentState("same", Paged.Provider)] IPersistentState<Page> One,
+        [PersistentState("same", "database")] IPersistentState<Page> Other);
+
+    private sealed record Unprovided([PersistentState("page", "absent")] IPersistentState<Page> Page);
+
+    private sealed record Collecting([FromKeyedServices("page")] IPersistentState<Page> Page);
+
+    [PreferLocalPlacement]
+    private sealed class Placed;
+
+    private sealed class Sweeper : Orleans.Services.IGrainService;
+}
