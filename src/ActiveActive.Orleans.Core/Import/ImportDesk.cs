@@ -139,7 +139,7 @@ internal sealed class ImportDesk(
     {
         Type[] classes = [.. Classes];
         var found = Array.Find(classes, grain => types.GetGrainType(grain).ToString() == name)
-            ?? Array.Find(classes, grain => string.Equals(grain.Name, name, StringComparison.OrdinalIgnoreCase))
+            ?? FindByClassName(classes, name)
             ?? throw new InvalidRequestException("grain", classes.Length == 0
                 ? "no state of this application has ImportFrom: name the storage there that has the old data."
                 : $"there is no grain '{name}' with ImportFrom; "
@@ -147,6 +147,15 @@ internal sealed class ImportDesk(
         return found.ContainsGenericParameters
             ? throw new InvalidRequestException("grain",
                 $"{found.Name} is generic: call each of its grains once, which also imports it.") : found;
+    }
+
+    /// <summary>Importing a namesake instead would find nothing, and report that there was nothing.</summary>
+    private Type? FindByClassName(Type[] classes, string name)
+    {
+        var named = Array.FindAll(classes, grain => string.Equals(grain.Name, name, StringComparison.OrdinalIgnoreCase));
+        return named.Length < 2 ? named.SingleOrDefault() : throw new InvalidRequestException("grain",
+            $"several grain classes are called '{name}': name its grain type instead, one of "
+            + $"{string.Join(", ", named.Select(types.GetGrainType))}.");
     }
 
     /// <summary>Database rows record the state name, but not the grain type.</summary>

@@ -133,12 +133,24 @@ public sealed class JournalTests(JournalTests.Fixture fixture) : IClassFixture<J
         var after = await used.DoAsync(g => g.WriteAsync("new"));
         await cleared.DoAsync(g => g.ClearAsync());
         var bulk = await sites.B.Services.GetRequiredService<ImportDesk>()
-            .ImportAsync(type, ["bulk", "none"], TestContext.Current.CancellationToken);
+            .ImportAsync($"test.{type}", ["bulk", "none"], TestContext.Current.CancellationToken);
         await sites.LoseAAsync();
 
         Assert.Equal([after, "(0, 0)"], [await used.ReadAsync(g => g.Now), await cleared.ReadAsync(g => g.Now)]);
         database.Drop();
         Assert.Equal((1, 1, before), (bulk.Taken, bulk.Empty, await sites.B.Grains.Diary("bulk", type).ReadAsync(g => g.Now)));
+    }
+
+    /// <summary>The simulation has a grain class of this name, too.</summary>
+    [Fact]
+    public async Task Import_NameOfTwoClasses_IsRefusedWithTheirTypes()
+    {
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => new OldDatabase().AddTo(silo, "db").AddJournals());
+
+        var refusal = await Assert.ThrowsAsync<InvalidRequestException>(() => sites.B.Services.GetRequiredService<ImportDesk>()
+            .ImportAsync(nameof(LogDiary), ["bulk"], TestContext.Current.CancellationToken));
+
+        Assert.Matches(@"several grain classes .* one of .*test\.LogDiary", refusal.Message);
     }
 
     [Theory]
