@@ -103,6 +103,7 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
 
     [Theory]
     [InlineData("ActiveActive.Tests", "Other", true)]
+    [InlineData("ActiveActive.TestFixtures", "Other", true)]
     [InlineData("ActiveActive", "ActiveActive.Tests.Sharing", false)]
     [InlineData("ActiveActive.Tests.Sharing.Inherits", "ActiveActive.Tests.Sharing", true)]
     [InlineData("ActiveActive.Tests.Shar", "Other", false)]

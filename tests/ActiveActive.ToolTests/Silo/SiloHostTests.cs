@@ -110,7 +110,7 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
         Assert.Equal(typeof(PriceService), Missing(bare).Find(typeof(PriceGrain)));
         Assert.All(
             bare.App.Services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes
-                .Where(c => c.Assembly != typeof(PriceGrain).Assembly),
+                .Where(c => c.Assembly != typeof(PriceGrain).Assembly && c.Assembly != typeof(TestSilo).Assembly),
             grain => Assert.Null(Missing(bare).Find(grain)));
     }
 
