@@ -43,7 +43,7 @@ public sealed class DisposedSiloTests
             await Assert.ThrowsAsync<InvalidDataException>(() => TwoSites.StartAsync(silo =>
             {
                 Watch(silo);
-                silo.AddStartupTask((_, _) => throw new InvalidDataException(), stage);
+                silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new FailsAt(stage));
             }));
         });
 
@@ -69,5 +69,11 @@ public sealed class DisposedSiloTests
             GC.Collect();
             return Task.FromResult(_silos.Any(silo => silo.IsAlive) ? "one is reachable" : null);
         });
+    }
+
+    private sealed class FailsAt(int stage) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        public void Participate(ISiloLifecycle lifecycle) =>
+            lifecycle.Subscribe(nameof(FailsAt), stage, _ => throw new InvalidDataException());
     }
 }

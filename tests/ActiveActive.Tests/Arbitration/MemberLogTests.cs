@@ -30,6 +30,7 @@ public sealed class MemberLogTests
             await machine.IsHeld.WaitAsync(LastResort.Limit, Cancellation);
 
             await SendAsync(log, new SentSnapshot(AtRevisionSeven));
+            await log.FlushAsync(Cancellation).WaitAsync(LastResort.Limit, Cancellation);
             await CommitAsync(log, "later");
 
             Assert.Equal((FarAhead + 1, 8), (log.LastAppliedIndex, register.Revision.Value));
