@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ActiveActive.Arbitration;
+using ActiveActive.Operations;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
 using ActiveActive.Silo.Import;
@@ -20,18 +21,21 @@ namespace ActiveActive.Testing;
 /// <summary>One of the sites in a test.</summary>
 public sealed class TestSite
 {
+    private const int MostSilos = 16;
+
     private readonly InMemorySite _memory;
     private readonly TwoSitesOptions _options;
     private readonly Action<ISiloBuilder>? _configure;
-    private readonly WebApplication?[] _silos;
+    private readonly WebApplication?[] _silos = new WebApplication?[MostSilos];
     private readonly string[] _names;
+    private int _count;
 
     internal TestSite(InMemorySite memory, TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
         (_memory, _options, _configure) = (memory, options, configure);
         memory.Server = options.Stores.TryGetValue(memory.Id.Value, out var server) ? server : null;
-        _silos = new WebApplication?[options.Silos];
-        _names = [.. Enumerable.Range(1, options.Silos).Select(number => $"{memory.Id}-{number}")];
+        _count = options.Silos;
+        _names = [.. Enumerable.Range(1, MostSilos).Select(number => $"{memory.Id}-{number}")];
     }
 
     /// <summary>Its id, such as <c>a</c>.</summary>
@@ -57,8 +61,33 @@ public sealed class TestSite
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
-        for (var i = 0; i < _silos.Length; i++) await StartSiloAsync(i, cancellationToken).ConfigureAwait(false);
+        for (var i = 0; i < _count; i++) await StartSiloAsync(i, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Starts a further silo.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Its index. The site's first silo has 0.</returns>
+    /// <exception cref="InvalidOperationException">The site has 16 silos.</exception>
+    public async Task<int> AddSiloAsync(CancellationToken cancellationToken = default)
+    {
+        int silo;
+        lock (_silos)
+            silo = _count < MostSilos
+                ? _count++
+                : throw new InvalidOperationException($"site {Id} has {MostSilos} silos: StartAsync starts those that have stopped.");
+        await StartSiloAsync(silo, cancellationToken).ConfigureAwait(false);
+        return silo;
+    }
+
+    /// <summary>Stops one silo gracefully, if it runs. <see cref="StartAsync(CancellationToken)"/> starts it again.</summary>
+    /// <param name="silo">Its index, from 0.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task StopSiloAsync(int silo, CancellationToken cancellationToken = default) =>
+        EndSiloAsync(Require(silo), isInOrder: true, cancellationToken);
+
+    /// <summary>Kills one silo, if it runs.</summary>
+    /// <param name="silo">Its index, from 0.</param>
+    public Task KillSiloAsync(int silo) => EndSiloAsync(Require(silo), isInOrder: false);
 
     /// <summary>Settings for silos started from now on, in addition to the shared ones.</summary>
     internal Dictionary<string, string?> Settings { get; } = [];
@@ -128,7 +157,7 @@ public sealed class TestSite
 
     private async Task EndAsync(bool isInOrder, CancellationToken cancellationToken)
     {
-        for (var i = 0; i < _silos.Length; i++) await EndSiloAsync(i, isInOrder, cancellationToken).ConfigureAwait(false);
+        for (var i = 0; i < _count; i++) await EndSiloAsync(i, isInOrder, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The settings of one silo.</summary>
@@ -140,9 +169,26 @@ public sealed class TestSite
             ["Silo:Name"] = _names[silo], ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
             // The default sets 18 MB aside in each silo.
             ["Silo:RememberedPlaces"] = "10000",
-            // A silo that is merely slow on a busy machine must not count as dead.
-            ["Membership:ProbeTimeout"] = "00:00:20", ["Store:CommandTimeout"] = "00:00:20", ["Silo:ResponseTimeout"] = "00:01:00",
-        }).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
+        }).AddInMemoryCollection(LongTimeouts()).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
+
+    /// <summary>A silo that is merely slow on a busy machine must not count as dead. The others must stay below that of a call.</summary>
+    private Dictionary<string, string?> LongTimeouts()
+    {
+        const string OfCalls = "Silo:ResponseTimeout";
+        if (_options.LikeProduction) return [];
+
+        var given = new ConfigurationBuilder().AddInMemoryCollection([new(OfCalls, "00:01:00")])
+            .AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings).Build();
+
+        // The silo reports what is wrong with them.
+        var call = OptionsSection.Bind<Silo.SiloOptions>(given, "Silo", new()).ResponseTimeout;
+        var third = $"{TimeSpan.FromSeconds(Math.Clamp(call.TotalSeconds / 3, 0.2, 20))}";
+        return new() { [OfCalls] = $"{call}", ["Membership:ProbeTimeout"] = third, ["Store:CommandTimeout"] = third };
+    }
+
+    private int Require(int silo) => silo >= 0 && silo < _count
+        ? silo
+        : throw new ArgumentOutOfRangeException(nameof(silo), silo, $"site {Id} has the silos 0 to {_count - 1}.");
 
     /// <summary>Otherwise each silo of the process would record what all others measure.</summary>
     private static void KeepOwnMetrics(IServiceProvider services, MeterProviderBuilder meters)

@@ -23,11 +23,11 @@ public sealed class TestSites : IAsyncDisposable
 
     private TestSites(SiteId[] ids, TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
-        _world = new InMemoryWorld(ids, TimeProvider.System, options.Seed, hubBytes: options.HubBytes);
+        _world = new InMemoryWorld(ids, TimeProvider.System, options.Seed, hubBytes: options.HubBytes) { SpreadsGroups = options.LikeProduction };
         All = [.. ids.Select(id => new TestSite(_world.Sites[id], options, configure))];
     }
 
-    /// <summary>The sites, in the order given. At the start the first owns the strong state.</summary>
+    /// <summary>The sites, in the order given. At the start the first owns the strong state, by default.</summary>
     public IReadOnlyList<TestSite> All { get; }
 
     internal InMemoryWorld World => _world;

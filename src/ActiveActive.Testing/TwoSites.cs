@@ -19,7 +19,7 @@ public sealed class TwoSites : IAsyncDisposable
 
     private TwoSites(TestSites sites) => _sites = sites;
 
-    /// <summary>One site. At the start it owns the strong state.</summary>
+    /// <summary>One site. At the start it owns the strong state, unless <see cref="TwoSitesOptions.LikeProduction"/> is set.</summary>
     public TestSite A => _sites.All[0];
 
     /// <summary>The other.</summary>
@@ -69,6 +69,12 @@ public sealed class TwoSitesOptions
 {
     /// <summary>Silos of each site; 1 to 5.</summary>
     public int Silos { get; set; } = 1;
+
+    /// <summary>
+    /// Whether each site owns a share of the strong state, and timeouts are those of production. By default the first site owns all of it,
+    /// and timeouts are long enough for a debugger or a busy machine.
+    /// </summary>
+    public bool LikeProduction { get; set; }
 
     /// <summary>Random seed for message loss (<see cref="TwoSites.Lose"/>).</summary>
     public int Seed { get; set; } = 1;

@@ -10,6 +10,7 @@ using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
@@ -103,7 +104,8 @@ internal static class SiloSetup
     {
         services.AddSingleton(provider => new VolatileLink(
             settings.Site, settings.Silo.Name, memory.Others, memory.World.Links, provider.GetRequiredService<HandlerRegistry>(),
-            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<VolatileLink>>()));
+            provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IOptions<SiteLinkOptions>>().Value,
+            provider.GetRequiredService<ILogger<VolatileLink>>()));
         services.AddHostedService(provider => provider.GetRequiredService<VolatileLink>());
         services.Replace(ServiceDescriptor.Singleton<ISiteLink>(provider => provider.GetRequiredService<VolatileLink>()));
     }

@@ -47,7 +47,10 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <summary>The keys that sign events.</summary>
     public EnvelopeKeys Keys { get; } = new(RandomNumberGenerator.GetBytes(EnvelopeKeys.MinBytes));
 
-    /// <summary>Creates the strong state groups, in the first site. Call before any silo starts: start-up code may need them.</summary>
+    /// <summary>Whether the sites take turns at owning new groups; otherwise the first owns all.</summary>
+    public bool SpreadsGroups { get; init; }
+
+    /// <summary>Creates the strong state groups. Call before any silo starts: start-up code may need them.</summary>
     /// <param name="settings">Any silo's.</param>
     /// <param name="cancellationToken">Cancels it.</param>
     public async Task CreateGroupsAsync(SiloSettings settings, CancellationToken cancellationToken)
@@ -62,7 +65,8 @@ internal sealed class InMemoryWorld : IAsyncDisposable
                 Arbiter,
                 stores.ToDictionary(
                     store => store.Key, store => (Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>)store.Value.PrepareAsync),
-                [Sites.Keys.First(stores.ContainsKey)]).RunAsync(settings.Strong.Groups, cancellationToken);
+                [.. Sites.Keys.Where(stores.ContainsKey).Take(SpreadsGroups ? stores.Count : 1)])
+                .RunAsync(settings.Strong.Groups, cancellationToken);
         }
         finally
         {

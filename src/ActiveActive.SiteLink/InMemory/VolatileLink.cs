@@ -9,11 +9,22 @@ namespace ActiveActive.SiteLink.InMemory;
 /// </summary>
 internal sealed partial class VolatileLink(
     SiteId site, string name, IReadOnlyCollection<SiteId> peers, VolatileLinks links, HandlerRegistry handlers, TimeProvider time,
-    ILogger<VolatileLink> logger)
-    : ISiteLink, IHostedLifecycleService
+    SiteLinkOptions options, ILogger<VolatileLink> logger)
+    : ISiteLink, IHostedLifecycleService, IDisposable
 {
     private readonly Dictionary<SiteId, VolatilePeer> _peers =
-        peers.ToDictionary(peer => peer, peer => new VolatilePeer(site, name, peer, links, time));
+        peers.ToDictionary(peer => peer, peer => new VolatilePeer(site, name, peer, links, options, time));
+
+    private readonly CancellationTokenSource _gone = new();
+    private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The calls that other sites have sent here, and one more until it stops.</summary>
+    private int _visits = 1;
+
+    public SiteLinkOptions Options => options;
+
+    /// <summary>Cancelled when its connections would close.</summary>
+    public CancellationToken Gone => _gone.Token;
 
     /// <inheritdoc/>
     public SiteId Site => site;
@@ -63,11 +74,15 @@ internal sealed partial class VolatileLink(
         return Task.CompletedTask;
     }
 
-    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
+    async Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
     {
         links.Remove(this);
-        return Task.CompletedTask;
+        OnVisitEnded();
+        await _drained.Task.WaitAsync(options.DrainTimeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _gone.CancelAsync().ConfigureAwait(false);
     }
+
+    public void Dispose() => _gone.Cancel();
 
     Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -76,6 +91,25 @@ internal sealed partial class VolatileLink(
     Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     Task IHostedService.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private void OnVisitEnded()
+    {
+        if (Interlocked.Decrement(ref _visits) <= 0) _drained.TrySetResult();
+    }
+
+    /// <summary>A call on its way to a silo and back. A graceful stop waits for it.</summary>
+    internal sealed class Visit : IDisposable
+    {
+        public Visit(VolatileLink silo)
+        {
+            Silo = silo;
+            Interlocked.Increment(ref silo._visits);
+        }
+
+        public VolatileLink Silo { get; }
+
+        public void Dispose() => Silo.OnVisitEnded();
+    }
 
     [LoggerMessage(1, LogLevel.Error, "handler {Handler} failed")]
     private partial void LogFailed(Exception error, string handler);
@@ -95,6 +129,12 @@ internal sealed class VolatileLinks(VolatileNetworks networks)
     public VolatileLink? Find(SiteId site)
     {
         lock (_gate) return _silos.Find(silo => silo.Site == site);
+    }
+
+    /// <summary>Begins a call to that silo.</summary>
+    public VolatileLink.Visit? Visit(SiteId site)
+    {
+        lock (_gate) return Find(site) is { } silo ? new(silo) : null;
     }
 
     /// <summary>Registers a silo.</summary>

@@ -13,11 +13,14 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     private readonly VolatileNetwork _network;
     private readonly TimeProvider _time;
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>(new UnboundedChannelOptions { SingleReader = true });
-    private int _underWay;
+    private readonly SiteLinkOptions _options;
+    private readonly CallLane _lane;
+    private int _handled;
 
-    public VolatilePeer(SiteId from, string fromName, SiteId site, VolatileLinks links, TimeProvider time)
+    public VolatilePeer(SiteId from, string fromName, SiteId site, VolatileLinks links, SiteLinkOptions options, TimeProvider time)
     {
         (_from, _fromName, Site, _links, _time) = (from, fromName, site, links, time);
+        (_options, _lane) = (options, new(options, site, options.MaxCallsInFlight));
         _network = links.Networks.Between(from, site);
         _ = Task.Run(CarryAsync);
     }
@@ -29,7 +32,8 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     public SiteLinkPeerStatus Status => new()
     {
         Site = Site, IsConnected = !_network.IsCut && _links.Find(Site) is not null, RemoteName = _links.Find(Site)?.Name,
-        CallsInFlight = Volatile.Read(ref _underWay),
+        CallsInFlight = _lane.Calls,
+        QueuedBytes = _lane.QueuedBytes,
     };
 
     /// <inheritdoc/>
@@ -38,15 +42,17 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         CancellationToken cancellationToken = default)
     {
         HandlerName.Require(handler);
-        if (_network.IsCut || _links.Find(Site) is null)
+        using var visit = _network.IsCut ? null : _links.Visit(Site);
+        if (visit is null)
             throw new SiteLinkException(
                 SiteLinkError.PeerUnreachable, CallOutcome.NotApplied, Site, $"there is no connection to site {Site}.");
         using var late = new CancellationTokenSource(deadline, _time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing);
-        Interlocked.Increment(ref _underWay);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing, visit.Silo.Gone);
+        _lane.Enter(request.Length, Math.Min(_options.MaxPayloadBytes, visit.Silo.Options.MaxPayloadBytes));
         try
         {
-            var call = new Call(handler, request.ToArray(), ended.Token);
+            // Each travels from now on, so that a delay does not limit the rate.
+            var call = new Call(visit.Silo, handler, request.ToArray(), _network.PassAsync(ended.Token).AsTask(), ended.Token);
             _calls.Writer.TryWrite(call);
             response.Write((await call.Answer.Task.WaitAsync(ended.Token).ConfigureAwait(false)).Span);
         }
@@ -60,7 +66,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         }
         finally
         {
-            Interlocked.Decrement(ref _underWay);
+            _lane.Ended();
         }
     }
 
@@ -88,9 +94,10 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     {
         await foreach (var call in _calls.Reader.ReadAllAsync().ConfigureAwait(false))
         {
+            _lane.LeftQueue(call.Request.Length);
             try
             {
-                if (await _network.PassAsync(call.Ended).ConfigureAwait(false)) _ = HandleAsync(call);
+                if (await call.Arrives.ConfigureAwait(false)) _ = HandleAsync(call);
                 else call.Answer.TrySetException(Lost());
             }
             catch (OperationCanceledException)
@@ -104,20 +111,33 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     {
         try
         {
-            var silo = _links.Find(Site) ?? throw Lost();
+            if (Interlocked.Increment(ref _handled) > call.To.Options.MaxCallsHandled)
+                throw new SiteLinkException(
+                    SiteLinkError.PeerOverloaded, CallOutcome.NotApplied, Site,
+                    $"silo {call.To.Name} already handles {call.To.Options.MaxCallsHandled} calls (SiteLink:MaxCallsHandled there).");
+
             var response = new ArrayBufferWriter<byte>();
-            await silo.HandleAsync(call.Handler, new SiteLinkRequest(_from, _fromName, call.Request), response, call.Ended)
+            await call.To.HandleAsync(call.Handler, new SiteLinkRequest(_from, _fromName, call.Request), response, call.Ended)
                 .ConfigureAwait(false);
             if (!await _network.PassAsync(call.Ended).ConfigureAwait(false)) throw Lost();
+            if (Math.Min(_options.MaxPayloadBytes, call.To.Options.MaxPayloadBytes) is var most && response.WrittenCount > most)
+                throw new SiteLinkException(
+                    SiteLinkError.ResponseTooLarge, ErrorSlugs.Internal, CallOutcome.Applied, Site,
+                    $"handler {call.Handler} ran, but its answer exceeds {most} bytes (SiteLink:MaxPayloadBytes of either end).");
+
             call.Answer.TrySetResult(response.WrittenMemory);
         }
         catch (Exception error)
         {
             call.Answer.TrySetException(error);
         }
+        finally
+        {
+            Interlocked.Decrement(ref _handled);
+        }
     }
 
-    private sealed record Call(string Handler, byte[] Request, CancellationToken Ended)
+    private sealed record Call(VolatileLink To, string Handler, byte[] Request, Task<bool> Arrives, CancellationToken Ended)
     {
         public TaskCompletionSource<ReadOnlyMemory<byte>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

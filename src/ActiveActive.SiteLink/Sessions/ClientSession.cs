@@ -25,9 +25,9 @@ internal sealed class ClientSession : IAsyncDisposable
     private readonly FaultLine<LinkMessage>? _incoming;
     private readonly PendingCall?[] _calls;
     private readonly Stack<ushort> _free;
+    private readonly CallLane _lane;
     private AsyncDuplexStreamingCall<LinkMessage, LinkMessage>? _call;
     private int _maxPayload;
-    private long _queuedBytes;
     private long _received;
     private int _streams;
     private bool _draining;
@@ -38,6 +38,7 @@ internal sealed class ClientSession : IAsyncDisposable
         (_context, Peer, Endpoint, _channel, _roundTrip) = (context, peer, endpoint, channel, roundTrip);
         _maxPayload = context.Options.MaxPayloadBytes;
         _keepAlive = new KeepAlive(context.Options.KeepAliveTimeout, context.Time.TimestampFrequency);
+        _lane = new(context.Options, peer, context.Options.MaxCallsInFlight);
         _calls = new PendingCall?[context.Options.MaxCallsInFlight];
         _free = new Stack<ushort>(_calls.Length);
         for (var slot = _calls.Length - 1; slot >= 0; slot--) _free.Push((ushort)slot);
@@ -77,7 +78,7 @@ internal sealed class ClientSession : IAsyncDisposable
         }
     }
 
-    public long QueuedBytes => Interlocked.Read(ref _queuedBytes);
+    public long QueuedBytes => _lane.QueuedBytes;
 
     public int Streams => Volatile.Read(ref _streams);
 
@@ -128,32 +129,10 @@ internal sealed class ClientSession : IAsyncDisposable
         string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline, CancellationToken cancellationToken,
         out ValueTask answer)
     {
-        answer = default;
-        if (request.Length > _maxPayload)
-            throw new SiteLinkException(
-                SiteLinkError.PayloadTooLarge, CallOutcome.NotApplied, Peer,
-                $"the request has {request.Length} bytes; at most {_maxPayload} are allowed (SiteLink:MaxPayloadBytes of either end).");
-        var size = request.Length + FrameWriter.MaxOverhead;
-        if (!_context.Options.AdmitsToQueue(Interlocked.Add(ref _queuedBytes, size) - size, request.Length))
-        {
-            Interlocked.Add(ref _queuedBytes, -size);
-            throw new SiteLinkException(
-                SiteLinkError.Overloaded, CallOutcome.NotApplied, Peer,
-                $"{QueuedBytes} bytes are already queued for sending to site {Peer}; the limit is {_context.Options.MaxQueuedBytes} "
-                + $"(SiteLink:MaxQueuedBytes). Retry later.");
-        }
-
-        PendingCall? call;
+        _lane.Enter(request.Length, _maxPayload);
+        PendingCall call;
         lock (_free) call = Rent();
-        if (call is null)
-        {
-            Interlocked.Add(ref _queuedBytes, -size);
-            throw new SiteLinkException(
-                SiteLinkError.Overloaded, CallOutcome.NotApplied, Peer,
-                $"{_calls.Length} calls to site {Peer} are already in flight (SiteLink:MaxCallsInFlight). Retry later.");
-        }
-
-        answer = call.Begin(handler, request, response, deadline);
+        answer = call.Begin(_lane, handler, request, response, deadline);
         if (!_queue.TryEnqueue(call) && call.TryWithdraw()) return false;
         call.Watch(cancellationToken);
         return true;
@@ -223,13 +202,13 @@ internal sealed class ClientSession : IAsyncDisposable
         _channel.Dispose();
     }
 
-    internal void LeftQueue(int size) => Interlocked.Add(ref _queuedBytes, -size);
-
     internal void SendCancel(ulong id) => _queue.TryEnqueue(new ControlFrame(FrameKind.Cancel, id));
 
     internal void Return(PendingCall call)
     {
+        var lane = call.Lane!; // the next use of the object may have another
         lock (_free) _free.Push(call.Slot);
+        lane.Ended();
         CheckIdle();
     }
 
@@ -245,9 +224,9 @@ internal sealed class ClientSession : IAsyncDisposable
         _context.Metrics.Call(Peer, handler, outcome, Time.GetElapsedTime(beganAt));
     }
 
-    private PendingCall? Rent()
+    private PendingCall Rent()
     {
-        if (!_free.TryPop(out var slot)) return null;
+        var slot = _free.Pop();
         ref var call = ref _calls[slot];
         return call is { IsReusable: true } ? call : call = new PendingCall(this, slot, call);
     }

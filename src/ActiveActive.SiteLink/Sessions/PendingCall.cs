@@ -55,12 +55,14 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
     /// <summary>False if the queue may still reference the object; it is then not reused.</summary>
     public bool IsReusable => !_leftQueueUnwritten;
 
-    public ValueTask Begin(string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline)
+    public CallLane? Lane { get; private set; }
+
+    public ValueTask Begin(CallLane lane, string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline)
     {
         lock (this)
         {
             _generation++;
-            (_handler, _request, _response) = (handler, request, response);
+            (Lane, _handler, _request, _response) = (lane, handler, request, response);
             Size = request.Length + FrameWriter.MaxOverhead;
             _deadlineMilliseconds = (uint)Math.Ceiling(deadline.TotalMilliseconds);
             _beganAt = _session.Time.GetTimestamp();
@@ -96,9 +98,8 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
             if (_phase != Phase.Queued) return;
             FrameWriter.Request(to, Id, _handler, RemainingMilliseconds(), _request.Span);
             _phase = Phase.Sent;
+            Lane!.LeftQueue(_request.Length);
         }
-
-        _session.LeftQueue(Size);
     }
 
     public void Written()
@@ -208,9 +209,9 @@ internal sealed class PendingCall : IValueTaskSource, IOutgoingFrame
             if (_phase is not (Phase.Queued or Phase.Sent)) return false;
             _phase = Phase.Done;
             _leftQueueUnwritten = !sent;
+            if (!sent) Lane!.LeftQueue(_request.Length);
         }
 
-        if (!sent) _session.LeftQueue(Size);
         return true;
     }
 

@@ -6,7 +6,7 @@ public sealed class BallotTests
 {
     // As in appsettings.json, which these silos do not read.
     private static Task<TwoSites> StartAsync() =>
-        TwoSites.StartAsync(options: new() { Settings = { ["Sharing:Default"] = "Strong" } });
+        TwoSites.StartAsync(options: new() { LikeProduction = true, Settings = { ["Sharing:Default"] = "Strong" } });
 
     [Fact]
     public async Task Votes_CastWhileTheSitesAreCutApart_AllCount()
