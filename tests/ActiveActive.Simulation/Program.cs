@@ -19,6 +19,7 @@ var root = new RootCommand(
     SitesCommand.Create("events", "The same with publishers, subscribers and journals.", EventsSimulation.RunAsync),
     YearCommand.Create(),
     ProgramJudge.CreateCommand(),
+    WeekJudge.CreateCommand(),
     OutcomeJudge.CreateCommand(),
 };
 return root.Parse(args).Invoke();

@@ -1,0 +1,104 @@
+using ActiveActive.Simulation.Judging;
+
+namespace ActiveActive.Simulation.Programs;
+
+/// <summary>A statement of a week: the week itself, one of its days, or work that is under way on that day.</summary>
+/// <param name="Kind">Which.</param>
+/// <param name="Grains">How many grains get work, all at once.</param>
+/// <param name="Pieces">How many pieces each gets.</param>
+/// <param name="Bytes">The size of their states.</param>
+[GenerateSerializer, Immutable, Alias("simulation.Chore")]
+public sealed record Chore(
+    [property: Id(0)] ChoreKind Kind, [property: Id(1)] int Grains = 0, [property: Id(2)] int Pieces = 1, [property: Id(3)] int Bytes = 0)
+{
+    /// <summary>The week of a seed. It has every kind of day once; a lost site stays lost, so that comes last.</summary>
+    public static Tree<Chore> Week(int seed, IReadOnlyCollection<ChoreKind> without)
+    {
+        var random = new Random(seed);
+        ChoreKind[] days = [ChoreKind.Calm, ChoreKind.Join, ChoreKind.StopSilo, ChoreKind.Restart, ChoreKind.HandOver, ChoreKind.StopSite];
+        random.Shuffle(days);
+        return new(new(ChoreKind.Week), [.. days.Append(ChoreKind.LoseSite).Except(without).Select(Day)]);
+
+        Tree<Chore> Day(ChoreKind day)
+        {
+            // Work that ends only when all of it has begun would keep any silo from stopping.
+            ChoreKind[] work = [.. Enum.GetValues<ChoreKind>().Except(without)
+                .Where(kind => kind >= ChoreKind.Writes && (day == ChoreKind.Calm || kind < ChoreKind.LongCalls))];
+            random.Shuffle(work);
+            return new(new(day), [.. work.Take(3).Select(kind => new Tree<Chore>(Of(kind, random), []))]);
+        }
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() => Grains == 0 ? $"{Kind}" : $"{Kind}: {Grains} grains of {Bytes} bytes, {Pieces} each";
+
+    private static Chore Of(ChoreKind kind, Random random) => kind switch
+    {
+        ChoreKind.LongCalls => new(kind, random.Next(9_000, 10_000)),
+        ChoreKind.OneWayCalls or ChoreKind.OneWayChains or ChoreKind.UnawaitedChains or ChoreKind.StreamBatches =>
+            new(kind, random.Next(5, 40), random.Next(20, 120), random.Next(2_000)),
+        _ when random.Next(2) == 0 => new(kind, random.Next(1_000, 3_000), Bytes: random.Next(4_000)),
+        _ => new(kind, random.Next(100, 300), Bytes: random.Next(20_000, 100_000)),
+    };
+}
+
+/// <summary>What a <see cref="Chore"/> is: the week, then the days, then the work.</summary>
+public enum ChoreKind
+{
+    /// <summary>The root.</summary>
+    Week,
+
+    /// <summary>Nothing happens to the silos.</summary>
+    Calm,
+
+    /// <summary>A silo joins.</summary>
+    Join,
+
+    /// <summary>A silo stops gracefully.</summary>
+    StopSilo,
+
+    /// <summary>A silo stops gracefully, and starts again.</summary>
+    Restart,
+
+    /// <summary>Every group changes its site.</summary>
+    HandOver,
+
+    /// <summary>A site stops gracefully, and starts again.</summary>
+    StopSite,
+
+    /// <summary>A site is killed just before the work begins.</summary>
+    LoseSite,
+
+    /// <summary>Awaited calls that write.</summary>
+    Writes,
+
+    /// <summary>Changes that are saved on deactivation.</summary>
+    Saves,
+
+    /// <summary>A queue of one-way calls for each grain.</summary>
+    OneWayCalls,
+
+    /// <summary>Each piece sends the next to its own grain, one-way.</summary>
+    OneWayChains,
+
+    /// <summary>Each piece calls its own grain with the next, and does not await that.</summary>
+    UnawaitedChains,
+
+    /// <summary>A timer, which each activation sets until it has fired.</summary>
+    Timers,
+
+    /// <summary>A reminder that is due at once.</summary>
+    Reminders,
+
+    /// <summary>One batch of events for each grain.</summary>
+    StreamBatches,
+
+    /// <summary>Stateless workers pass their pieces on when they deactivate.</summary>
+    Workers,
+
+    /// <summary>Calls that wait until all of them have begun.</summary>
+    LongCalls,
+
+    /// <summary>Ticks that wait until all of them have begun.</summary>
+    SlowReminders,
+}
