@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <remarks>The timeout is the same as within a cluster. If the site falls silent, the link notices and ends its calls.</remarks>
 internal sealed class SiteLinkCalls(
-    Serializer<ForwardedCall> calls, Serializer<Response> responses, IOptions<SiloMessagingOptions> messaging, TimeProvider time,
+    Serializer<ForwardedCall> calls, Serializer<Response> responses, IOptions<SiloMessagingOptions> messaging, LinkQueue queue,
     ISiteLink? link = null)
 {
     /// <summary>The site link's maximum deadline.</summary>
@@ -31,32 +31,13 @@ internal sealed class SiteLinkCalls(
         var payload = calls.SerializeToArray(new ForwardedCall(target, interfaceType, request, context, kind));
         try
         {
-            var answer = await CallAsync(link.GetPeer(site), payload, DeadlineOf(request), time, request.GetCancellationToken());
+            var answer = await queue.CallAsync(
+                link.GetPeer(site), StrongCallHandler.Name, payload, DeadlineOf(request), request.GetCancellationToken());
             using (ObserverIds.ReadFrom(site)) return responses.Deserialize(answer)!;
         }
         catch (SiteLinkException failure)
         {
             throw Explain(site, failure);
-        }
-    }
-
-    /// <summary>Waits while the link is full, as Orleans queues a burst of calls. A one-way call would be lost otherwise.</summary>
-    public static async ValueTask<ReadOnlyMemory<byte>> CallAsync(
-        ISiteLinkPeer peer, byte[] payload, TimeSpan limit, TimeProvider time, CancellationToken cancellationToken)
-    {
-        var (began, left) = (time.GetTimestamp(), limit);
-        for (var refusals = 1; ; refusals++)
-        {
-            try
-            {
-                return await peer.CallAsync(StrongCallHandler.Name, payload, left, cancellationToken);
-            }
-            catch (SiteLinkException full) when (full is { Slug: ErrorSlugs.Overloaded, Outcome: CallOutcome.NotApplied })
-            {
-                await Task.Delay(RedirectedCalls.PauseAfter(refusals + 2), time, cancellationToken);
-                left = limit - time.GetElapsedTime(began);
-                if (left < limit / 2) throw;
-            }
         }
     }
 

@@ -71,6 +71,7 @@ public static class StrongStateHostingExtensions
         builder.AddGrainExtension<IEventInbox, EventInbox>();
         services.TryAddSingleton<IOutbox, StrongOutbox>();
         services.AddSingleton<RedirectedCalls>();
+        builder.AddQueues(provider => provider.GetRequiredService<IOptions<StrongStateOptions>>().Value.MaxWaitingBytes);
         services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>();
         services.AddSingleton<OtherSiteCalls>().AddSingleton<ObserverIds>().AddSingleton<ClientLocations>();
         services.Insert(
@@ -94,7 +95,7 @@ public static class StrongStateHostingExtensions
             provider => new RefusedSingleInstances(reason, provider.GetRequiredService<GrainClassMap>()));
         builder.Services.AddSingleton<IStrongTransactions>(new RefusedStrongState(reason));
         builder.Services.AddSingleton<IOutbox>(new RefusedStrongState(reason));
-        return builder.AddTransactionAgent().AddCallOutcomes();
+        return builder.AddTransactionAgent().AddCallOutcomes().AddQueues(_ => 0);
     }
 
     /// <summary>Keeps strong state in the site's redis-server or Garnet, whose settings are checked when the silo starts.</summary>
@@ -118,6 +119,14 @@ public static class StrongStateHostingExtensions
             provider.GetRequiredService<IArbiter>(),
             () => Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8)),
             provider.GetRequiredService<ILogger<RedisStrongStore>>()));
+        return builder;
+    }
+
+    private static ISiloBuilder AddQueues(this ISiloBuilder builder, Func<IServiceProvider, long> maxBytes)
+    {
+        builder.Services.AddSingleton<LinkQueue>().AddSingleton(provider => new WaitingWork(
+            maxBytes(provider), provider.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout,
+            provider.GetRequiredService<TimeProvider>()));
         return builder;
     }
 

@@ -74,19 +74,26 @@ public sealed class StrongStateOptions
     public TimeSpan TransactionTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Maximum operations queued per state while a batch is in flight: 1 to 100,000, default 1,000. More are refused as overload.
+    /// Maximum operations queued per state while a batch is in flight: 1 to 100,000, default 100,000. More are refused as overload.
     /// </summary>
-    public int MaxQueuedOperations { get; set; } = 1_000;
+    /// <remarks>As many transactions may wait for its lock, but at most 10,000.</remarks>
+    public int MaxQueuedOperations { get; set; } = 100_000;
+
+    /// <summary>
+    /// Memory for the writes and calls that wait in a silo for the stores, the site link or an owner: at least 1 MiB, or by default 0 for a
+    /// quarter of what the process may use. More are refused as overload.
+    /// </summary>
+    public long MaxWaitingBytes { get; set; }
 
     /// <summary>Maximum operations of one state per log entry: 1 to 1,000, default 200.</summary>
     public int MaxBatch { get; set; } = 200;
 
-    /// <summary>Maximum entries in flight per group: 1 to 512, default 512. Further batches are refused as overload.</summary>
+    /// <summary>Maximum entries in flight per group: 1 to 512, default 512. Further batches wait.</summary>
     public int MaxUncommittedEntries { get; set; } = 512;
 
     /// <summary>
     /// Maximum bytes in flight per group: 64 to 384 KiB, default 256 KiB. In format 2, entries over 64 KiB have
-    /// <see cref="MaxStateBytes"/> of their own. A lost holder's leftovers must fit into one site link request.
+    /// room of their own. A lost holder's leftovers must fit into one site link request.
     /// </summary>
     public int MaxUncommittedBytes { get; set; } = 256 << 10;
 
@@ -159,6 +166,7 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.MaxTransactionStates), options.MaxTransactionStates, 1, 1_000);
         Range(problems, nameof(options.TransactionTimeout), options.TransactionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         Range(problems, nameof(options.MaxQueuedOperations), options.MaxQueuedOperations, 1, 100_000);
+        if (options.MaxWaitingBytes != 0) Range(problems, nameof(options.MaxWaitingBytes), options.MaxWaitingBytes, 1 << 20, long.MaxValue);
         Range(problems, nameof(options.MaxBatch), options.MaxBatch, 1, 1_000);
         Range(problems, nameof(options.MaxUncommittedEntries), options.MaxUncommittedEntries, 1, 512);
         Range(problems, nameof(options.MaxUncommittedBytes), options.MaxUncommittedBytes, StrongFormat.InFormatOne(options.MaxStateBytes),

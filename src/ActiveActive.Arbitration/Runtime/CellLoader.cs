@@ -172,6 +172,8 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     {
         try
         {
+            using var room = await engine.Windows.ForReadAsync(held.Source.Incarnation).ConfigureAwait(false);
+            held.OwnershipLost.ThrowIfCancellationRequested();
             return await engine.Stores.Own.ReadCellAsync(held.Group, held.Source, name, held.OwnershipLost).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (held.OwnershipLost.IsCancellationRequested)

@@ -11,9 +11,6 @@ internal sealed class HeldGroup : IDisposable
     private const int TrimEntries = 256;
     private const int TrimBytes = 128 << 10;
 
-    /// <summary>In format 2, larger entries have room of their own, so that neither kind keeps the other out.</summary>
-    private const int LargeEntryBytes = 64 << 10;
-
     private readonly List<(LogEntry Entry, CommitBody Body)> _tail = [];
     private readonly Dictionary<long, Pending> _pending = [];
     private readonly Dictionary<string, StrongCell> _cells = new(StringComparer.Ordinal);
@@ -24,8 +21,6 @@ internal sealed class HeldGroup : IDisposable
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _tailBytes;
-    private int _pendingBytes;
-    private int _pendingLargeBytes;
     private volatile bool _isServing;
 
     public HeldGroup(GroupHolder holder, string storeIncarnation, int filterBytes)
@@ -106,7 +101,7 @@ internal sealed class HeldGroup : IDisposable
         {
             Keep(entry);
             if (!_pending.Remove(entry.Sequence, out var pending)) continue;
-            (pending.IsLarge ? ref _pendingLargeBytes : ref _pendingBytes) -= pending.Bytes;
+            pending.Room.Dispose();
             pending.Done.TrySetResult(entry.Sequence);
         }
     }
@@ -127,6 +122,7 @@ internal sealed class HeldGroup : IDisposable
             pending.Done.TrySetException(
                 new OutcomeUnknownException(
                     $"ownership of group {Group} was lost ({reason}) before every store had confirmed; retry with the same operation id."));
+        foreach (var pending in _pending.Values) pending.Room.Dispose();
         _pending.Clear();
         _closed.TrySetResult();
         Volatile.Read(ref _changed).TrySetResult();
@@ -142,19 +138,13 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Its token stays usable.</summary>
     public void Dispose() => _lost.Dispose();
 
-    public Task<long> AddPending(long place, int bytes, StrongFormat format)
+    /// <summary>Takes a submitted entry, and gives its room back when that has ended.</summary>
+    public Task<long> AddPending(long place, StoreWindows.Room room)
     {
-        var pending = new Pending(bytes, IsLarge(bytes, format), new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var pending = new Pending(room, new(TaskCreationOptions.RunContinuationsAsynchronously));
         _pending.Add(place, pending);
-        (pending.IsLarge ? ref _pendingLargeBytes : ref _pendingBytes) += bytes;
         return pending.Done.Task;
     }
-
-    public static bool IsLarge(int bytes, StrongFormat format) => format.IsTwo && bytes > LargeEntryBytes;
-
-    public bool HasRoom(int bytes, StrongStateOptions options, StrongFormat format) =>
-        _pending.Count == 0 || (_pending.Count < options.MaxUncommittedEntries && (IsLarge(bytes, format)
-            ? _pendingLargeBytes < format.MaxStateBytes : _pendingBytes + bytes <= options.MaxUncommittedBytes));
 
     /// <summary>How far every site's store is known to have trimmed; 0 while one is out of the set.</summary>
     public long TrimmedEverywhere(IEnumerable<SiteId> sites) =>
@@ -256,7 +246,7 @@ internal sealed class HeldGroup : IDisposable
         if (body.State.IsEmpty) LastDeletion = entry.Sequence;
     }
 
-    private sealed record Pending(int Bytes, bool IsLarge, TaskCompletionSource<long> Done);
+    private sealed record Pending(StoreWindows.Room Room, TaskCompletionSource<long> Done);
 
     /// <summary>The loads of one cell that are under way.</summary>
     public sealed class CellLoad

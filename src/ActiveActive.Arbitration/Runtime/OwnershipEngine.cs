@@ -32,11 +32,14 @@ internal sealed partial class OwnershipEngine : IDisposable
 
     public OwnershipEngine(
         StrongStateOptions options, SiteId site, string silo, IArbiter arbiter, GroupStores stores, TimeProvider time,
-        StrongMetrics metrics, StrongDiagnostics diagnostics, Lazy<IGrainFactory> grains, ILogger logger)
+        StrongMetrics metrics, StrongDiagnostics diagnostics, Lazy<IGrainFactory> grains,
+        WaitingWork waiting, ILogger logger)
     {
         (Options, Site, Silo, Stores, Clock, Metrics, _diagnostics, _logger) =
             (options, site, silo, stores, time, metrics, diagnostics, logger);
         _started = time.GetTimestamp();
+        (Waiting, Windows) = (waiting, new(options, waiting));
+        metrics.Observe(waiting);
         Format = new(this, arbiter, logger);
         Sites = new(this, arbiter);
         _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
@@ -57,6 +60,12 @@ internal sealed partial class OwnershipEngine : IDisposable
     public GroupStores Stores { get; }
     public StrongFormat Format { get; }
     public SiteList Sites { get; }
+
+    public WaitingWork Waiting { get; }
+
+    public StoreWindows Windows { get; }
+
+    public Pacer Pacer { get; } = new();
     public TransactionRuntime Transactions { get; }
     public Outboxes Outboxes { get; }
     public required Action<GroupId> Rebalance { private get; init; }

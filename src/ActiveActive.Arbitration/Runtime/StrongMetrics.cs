@@ -68,6 +68,9 @@ internal sealed class StrongMetrics
     /// <summary>Hears of uses near a limit; null if the host keeps no such log.</summary>
     public ILimitLog? Limits { get; }
 
+    public void Observe(WaitingWork waiting) => Meter.CreateObservableGauge(
+        "activeactive.strong.waiting.fill", () => waiting.Fill, "1", "Memory of the work that waits, as a share of the most that may.");
+
     public void Committed(TimeSpan elapsed) => _commit.Record(elapsed.TotalSeconds);
 
     public void Batch(int operations) => _batch.Record(operations);

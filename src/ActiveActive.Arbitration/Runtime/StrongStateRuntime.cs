@@ -53,7 +53,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
                     + $"SiteLink:ListenUrl and SiteLink:Peers:{other}, or remove the site from StrongStateOptions.Sites.");
         var stores = new GroupStores(store, site, link, options.Value.Timings.PeerSilence);
         var grains = new Lazy<IGrainFactory>(services.GetRequiredService<IGrainFactory>);
-        Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, grains, logger)
+        var waiting = services.GetRequiredService<WaitingWork>();
+        Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, grains, waiting, logger)
         {
             Rebalance = group => HandOvers!.RebalanceAsync(group).Ignore(),
         };

@@ -8,31 +8,25 @@ namespace ActiveActive.Arbitration;
 /// <param name="stored">The cell as it was loaded.</param>
 internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredCell stored)
 {
-    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
-
     /// <summary>The state in the cell's last entry, which the next patch builds on. Changed in the step that submits the entry.</summary>
     private volatile Written _last = new(stored.State, stored.Chain);
 
-    /// <summary>Commits an entry.</summary>
+    /// <summary>Commits an entry, once there is room for it.</summary>
     /// <param name="operation">Names the entry.</param>
     /// <param name="body">The entry, with the whole state.</param>
-    /// <param name="waitsForRoom">Whether to wait while too much is in flight. A large entry always does.</param>
     /// <returns>Its log index; null when the group is not served here now: known not applied.</returns>
-    /// <exception cref="OverloadedException">Too much is in flight.</exception>
-    public async Task<long?> CommitAsync(OperationId operation, CommitBody body, bool waitsForRoom)
+    /// <exception cref="OverloadedException">It could not wait.</exception>
+    public async Task<long?> CommitAsync(OperationId operation, CommitBody body)
     {
-        var (began, options) = (engine.Clock.GetTimestamp(), engine.Options);
-        var entry = Encode(operation, body);
         while (true)
         {
-            if (TrySubmit(entry, out var committed)) return committed is null ? null : await committed;
-            if (entry.Before != _last) entry = Encode(operation, body);
-            else if ((waitsForRoom || HeldGroup.IsLarge(entry.Bytes.Length, engine.Format))
-                && engine.Clock.GetElapsedTime(began) < options.Timings.Duration) await Task.Delay(RoomPause, engine.Clock);
-            else throw new OverloadedException(
-                $"group {held.Group} has {options.MaxUncommittedEntries} entries or {options.MaxUncommittedBytes} bytes in flight "
-                + "(StrongStateOptions.MaxUncommittedEntries, MaxUncommittedBytes).",
-                options.Timings.ResendEvery);
+            var entry = Encode(operation, body);
+
+            // Outside the grain's turns: a busy grain must not sit on room that others wait for.
+            var room = await engine.Windows.ForWriteAsync(held.Group, entry.Bytes.Length, engine.Format.IsTwo).ConfigureAwait(false);
+            if (Submit(entry, room) is { } committed) return await committed;
+            room.Dispose();
+            if (entry.Before == _last) return null;
         }
     }
 
@@ -45,19 +39,17 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
         return new(operation, bytes, before, new(body.State, chain));
     }
 
-    /// <returns>False if there is no room, or another entry of the cell came first.</returns>
-    private bool TrySubmit(Entry entry, out Task<long>? committed)
+    /// <returns>Null if the group is not served, or another entry of the cell came first.</returns>
+    private Task<long>? Submit(Entry entry, StoreWindows.Room room)
     {
-        var (task, fits) = (default(Task<long>), true);
+        Task<long>? committed = null;
         engine.Step(now =>
         {
             if (!engine.Machine.Serves(held.Group, now) || engine.Held.GetValueOrDefault(held.Group) != held) return;
-            fits = entry.Before == _last && held.HasRoom(entry.Bytes.Length, engine.Options, engine.Format);
-            if (!fits || held.Holder.Submit(entry.Operation, entry.Bytes, now) is not { } place) return;
-            (task, _last) = (held.AddPending(place, entry.Bytes.Length, engine.Format), entry.After);
+            if (entry.Before != _last || held.Holder.Submit(entry.Operation, entry.Bytes, now) is not { } place) return;
+            (committed, _last) = (held.AddPending(place, room), entry.After);
         }, held);
-        committed = task;
-        return fits;
+        return committed;
     }
 
     private sealed class Written(ReadOnlyMemory<byte> state, PatchChain chain)

@@ -205,12 +205,11 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     }
 
     /// <inheritdoc/>
-    /// <remarks>Waits for room in the log: the same transaction may be filling it, and would be refused every time.</remarks>
     public Task StoreAsync(PreparedState prepared) => _engine.Format.IsTwo || prepared.Length <= _engine.Options.MaxUncommittedBytes
         ? RetainedAsync(async () =>
         {
             if (Envelope.Open(prepared.After).Envelope.HasUnstamped) await Outbox.Keeper.ExpectAsync(Name);
-            _ = await _writer.CommitAsync(default, new(Name, [], [], prepared.Encode()), waitsForRoom: true) ?? throw Refusal();
+            _ = await _writer.CommitAsync(default, new(Name, [], [], prepared.Encode())) ?? throw Refusal();
         })
         : throw new TransactionRefusedException(
             TransactionRefusal.TooLarge,
@@ -332,7 +331,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         async Task<long?> WriteAsync(Envelope envelope)
         {
             var stored = envelope.IsEmpty ? body : body with { State = envelope.Around(body.State) };
-            if (await _writer.CommitAsync(work.FirstApplied, stored, waitsForRoom: false) is not { } index) return null;
+            if (await _writer.CommitAsync(work.FirstApplied, stored) is not { } index) return null;
             lock (_gate)
             {
                 if (!work.OnlyTidies) (_state, _value, _index) = (body.State, work.Shared, index);

@@ -23,7 +23,7 @@ internal sealed partial class TransactionRuntime
     {
         var limits = new LockLimits(Patience, options.Timings.Duration, options.TransactionTimeout);
         Participants = new(
-            limits, options.MaxQueuedOperations, time, () => Interlocked.Increment(ref _lastGrant),
+            limits, Math.Min(options.MaxQueuedOperations, StateLock.MostWaiting), time, () => Interlocked.Increment(ref _lastGrant),
             (coordinator, attempt) => grains.Value.Coordinator(coordinator).HasCommittedAsync(attempt),
             change => Interlocked.Add(ref _waiting, change));
         Coordinators = new(

@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 internal sealed class StrongStoreHandler(IStrongStore store, FarSiteRuntime? far = null) : ISiteLinkHandler
 {
     /// <summary>Name on the site link.</summary>
-    public const string Name = "strong.store";
+    public const string Name = StoreTraffic.Requests;
 
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)

@@ -40,7 +40,8 @@ internal sealed class FormerStates(
         var request = JsonSerializer.SerializeToUtf8Bytes(new string[] { grain.ToString(), from.Name });
         try
         {
-            var answer = await Link.GetPeer(site).CallAsync(FormerStateHandler.Name, request, reader.Patience);
+            var answer = await services.GetRequiredService<LinkQueue>()
+                .CallAsync(Link.GetPeer(site), FormerStateHandler.Name, request, reader.Patience);
             return answer.IsEmpty ? null : states.Read<T>(answer.Span);
         }
         catch (Exception error) when (error is ActiveActiveException or FormatException)

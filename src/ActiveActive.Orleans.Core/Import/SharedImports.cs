@@ -42,7 +42,8 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
         var request = new SharedStateRequest(state, RuntimeTypeNameFormatter.Format(typeof(T)));
         try
         {
-            var answer = await Link.GetPeer(site).CallAsync(SharedStateHandler.Name, request.Encode(), reader.Patience);
+            var answer = await services.GetRequiredService<LinkQueue>()
+                .CallAsync(Link.GetPeer(site), SharedStateHandler.Name, request.Encode(), reader.Patience);
             return answer.IsEmpty ? null : new GrainState<T>(providers.FormsOf(state).Decode<T>(answer));
         }
         catch (Exception error) when (error is ActiveActiveException or FormatException)

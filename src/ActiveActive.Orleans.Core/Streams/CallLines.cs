@@ -3,7 +3,7 @@ namespace ActiveActive.Silo.Streams;
 /// <summary>Makes the calls of each key one after the other, in their callers' turns. Thread-safe.</summary>
 internal sealed class CallLines<TKey> where TKey : notnull
 {
-    private const int MostWaiting = 16_384;
+    private const int MostWaiting = 100_000;
 
     private readonly Dictionary<TKey, (Task? Last, int Count)> _lines = [];
 

@@ -9,8 +9,7 @@ namespace ActiveActive.Silo.Streams;
 /// <remarks>The calls are made in the publisher's turns: a handover serves the calls that a leaving grain waits for.</remarks>
 internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccessor contexts, StrongActivations activations)
 {
-    /// <summary>As many as a queue of Orleans' memory streams takes.</summary>
-    private const int MostWaiting = 16_384;
+    private const int MostWaiting = 100_000;
 
     private readonly Dictionary<(GrainId?, QualifiedStreamId), Queue<Waiting>> _lines = [];
 

@@ -31,6 +31,7 @@ internal static class StrongHosting
             options.ResultRetention = section.ResultRetention;
             options.DeactivationTimeout = section.DeactivationTimeout;
             options.CallCycleWait = section.CallCycleWait;
+            options.MaxWaitingBytes = section.MaxWaitingBytes;
             options.MaxOutboxBytes = section.MaxOutboxBytes;
             options.ParkEventsAfter = section.ParkEventsAfter;
             // Only part of the host's shutdown timeout: connections and the site link need time too.
@@ -119,6 +120,10 @@ public sealed class StrongSection
     [Description("how long a grain that takes turns is stuck behind a call back to itself before that call is let in")]
     public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Memory for the writes and calls that wait in a silo; at least 1 MiB, or 0 for a quarter of the process's.</summary>
+    [Description("bytes of writes and calls that may wait in a silo; 0 for a quarter of its memory")]
+    public long MaxWaitingBytes { get; set; }
+
     /// <summary>How many bytes of events a group keeps for one subscriber before it refuses more; at least 1 KiB.</summary>
     [Description("bytes of the outbox's events that a group keeps for one subscriber before it refuses more")]
     public long MaxOutboxBytes { get; set; } = 64 << 20;
@@ -168,6 +173,9 @@ internal static class StrongSectionValidator
             "Strong:DeactivationTimeout", section.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1), problems);
         SiloSettings.ValidateDuration(
             "Strong:CallCycleWait", section.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5), problems);
+        problems.Require(
+            section.MaxWaitingBytes is 0 or >= 1 << 20, "Strong:MaxWaitingBytes", section.MaxWaitingBytes,
+            $"at least {1 << 20}, or 0 for a quarter of the silo's memory.");
         problems.Require(section.MaxOutboxBytes >= 1 << 10, "Strong:MaxOutboxBytes", section.MaxOutboxBytes, "at least 1024.");
         SiloSettings.ValidateDuration("Strong:ParkEventsAfter", section.ParkEventsAfter, TimeSpan.Zero, TimeSpan.FromDays(30), problems);
         if (arbiter.RequestTimeout <= TimeSpan.Zero || arbiter.RequestTimeout > TimeSpan.FromSeconds(10))

@@ -111,7 +111,7 @@ public sealed class ReplicationOptions
     public TimeSpan RemoteAckTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
     /// <summary>Maximum queued changes per grain. Default 4,096; 1 to 100,000.</summary>
-    public int MaxChangesPerGrain { get; set; } = 4096;
+    public int MaxChangesPerGrain { get; set; } = 100_000;
 
     /// <summary>What the conflict ledger keeps of each grain.</summary>
     public ConflictRules Conflicts { get; set; } = ConflictRules.Default;

@@ -51,8 +51,9 @@ public sealed class SiteLinkOptions
     /// </summary>
     public int MaxBatchBytes { get; set; } = 128 << 10;
 
-    /// <summary>Maximum calls in flight to one peer: 1 to 65,535, default 4,096. Further calls fail at once.</summary>
-    public int MaxCallsInFlight { get; set; } = 4096;
+    /// <summary>Maximum calls in flight to one peer: 1 to 65,535, default 60,000. Further calls fail at once.</summary>
+    /// <remarks>The stores of strong state have 4,096 of their own, and as many bytes again. So more than 61,440 counts as that.</remarks>
+    public int MaxCallsInFlight { get; set; } = 60_000;
 
     /// <summary>
     /// Maximum bytes of unsent requests per peer: 1 MiB (or <see cref="MaxPayloadBytes"/>, if less) to 1 GiB, default 64 MiB. Further
@@ -61,9 +62,9 @@ public sealed class SiteLinkOptions
     public long MaxQueuedBytes { get; set; } = 64 << 20;
 
     /// <summary>
-    /// Maximum concurrent calls this silo handles per connection: 1 to 65,535, default 4,096. More are rejected as overload.
+    /// Maximum concurrent calls this silo handles per connection: 1 to 65,535, default 60,000. More are rejected as overload.
     /// </summary>
-    public int MaxCallsHandled { get; set; } = 4096;
+    public int MaxCallsHandled { get; set; } = 60_000;
 
     /// <summary>Maximum streams to one peer, and per incoming connection: 1 to 1,000, default 64.</summary>
     public int MaxStreams { get; set; } = 64;

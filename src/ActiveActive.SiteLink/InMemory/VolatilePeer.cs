@@ -14,13 +14,13 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     private readonly TimeProvider _time;
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>(new UnboundedChannelOptions { SingleReader = true });
     private readonly SiteLinkOptions _options;
-    private readonly CallLane _lane;
+    private readonly CallLanes _lanes;
     private int _handled;
 
     public VolatilePeer(SiteId from, string fromName, SiteId site, VolatileLinks links, SiteLinkOptions options, TimeProvider time)
     {
         (_from, _fromName, Site, _links, _time) = (from, fromName, site, links, time);
-        (_options, _lane) = (options, new(options, site, options.MaxCallsInFlight));
+        (_options, _lanes) = (options, new(options, site));
         _network = links.Networks.Between(from, site);
         _ = Task.Run(CarryAsync);
     }
@@ -32,8 +32,8 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     public SiteLinkPeerStatus Status => new()
     {
         Site = Site, IsConnected = !_network.IsCut && _links.Find(Site) is not null, RemoteName = _links.Find(Site)?.Name,
-        CallsInFlight = _lane.Calls,
-        QueuedBytes = _lane.QueuedBytes,
+        CallsInFlight = _lanes.Calls,
+        QueuedBytes = _lanes.QueuedBytes,
     };
 
     /// <inheritdoc/>
@@ -48,7 +48,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
                 SiteLinkError.PeerUnreachable, CallOutcome.NotApplied, Site, $"there is no connection to site {Site}.");
         using var late = new CancellationTokenSource(deadline, _time);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing, visit.Silo.Gone);
-        _lane.Enter(request.Length, Math.Min(_options.MaxPayloadBytes, visit.Silo.Options.MaxPayloadBytes));
+        _lanes.Of(handler).Enter(request.Length, Math.Min(_options.MaxPayloadBytes, visit.Silo.Options.MaxPayloadBytes));
         try
         {
             // Each travels from now on, so that a delay does not limit the rate.
@@ -66,7 +66,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         }
         finally
         {
-            _lane.Ended();
+            _lanes.Of(handler).Ended();
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     {
         await foreach (var call in _calls.Reader.ReadAllAsync().ConfigureAwait(false))
         {
-            _lane.LeftQueue(call.Request.Length);
+            _lanes.Of(call.Handler).LeftQueue(call.Request.Length);
             try
             {
                 if (await call.Arrives.ConfigureAwait(false)) _ = HandleAsync(call);
@@ -109,9 +109,10 @@ internal sealed class VolatilePeer : ISiteLinkPeer
 
     private async Task HandleAsync(Call call)
     {
+        var isCounted = !StoreTraffic.Has(call.Handler);
         try
         {
-            if (Interlocked.Increment(ref _handled) > call.To.Options.MaxCallsHandled)
+            if (isCounted && Interlocked.Increment(ref _handled) > call.To.Options.MaxCallsHandled)
                 throw new SiteLinkException(
                     SiteLinkError.PeerOverloaded, CallOutcome.NotApplied, Site,
                     $"silo {call.To.Name} already handles {call.To.Options.MaxCallsHandled} calls (SiteLink:MaxCallsHandled there).");
@@ -133,7 +134,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         }
         finally
         {
-            Interlocked.Decrement(ref _handled);
+            if (isCounted) Interlocked.Decrement(ref _handled);
         }
     }
 

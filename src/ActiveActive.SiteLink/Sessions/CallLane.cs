@@ -37,3 +37,19 @@ internal sealed class CallLane(SiteLinkOptions options, SiteId peer, int mostCal
 
     private SiteLinkException Refusal(SiteLinkError error, string message) => new(error, CallOutcome.NotApplied, peer, message);
 }
+
+/// <summary>The lane of <see cref="StoreTraffic"/>, and that of all other calls.</summary>
+internal sealed class CallLanes(SiteLinkOptions options, SiteId peer)
+{
+    private readonly CallLane _stores = new(options, peer, StoreTraffic.MostCalls);
+    private readonly CallLane _others = new(options, peer, SlotsOf(options) - StoreTraffic.MostCalls);
+
+    public int Calls => _stores.Calls + _others.Calls;
+
+    public long QueuedBytes => _stores.QueuedBytes + _others.QueuedBytes;
+
+    /// <summary>The calls that both take together. A call's id has 16 bits for its slot.</summary>
+    public static int SlotsOf(SiteLinkOptions options) => Math.Min(options.MaxCallsInFlight + StoreTraffic.MostCalls, 1 << 16);
+
+    public CallLane Of(string handler) => StoreTraffic.Has(handler) ? _stores : _others;
+}

@@ -25,7 +25,7 @@ internal sealed class ClientSession : IAsyncDisposable
     private readonly FaultLine<LinkMessage>? _incoming;
     private readonly PendingCall?[] _calls;
     private readonly Stack<ushort> _free;
-    private readonly CallLane _lane;
+    private readonly CallLanes _lanes;
     private AsyncDuplexStreamingCall<LinkMessage, LinkMessage>? _call;
     private int _maxPayload;
     private long _received;
@@ -38,8 +38,8 @@ internal sealed class ClientSession : IAsyncDisposable
         (_context, Peer, Endpoint, _channel, _roundTrip) = (context, peer, endpoint, channel, roundTrip);
         _maxPayload = context.Options.MaxPayloadBytes;
         _keepAlive = new KeepAlive(context.Options.KeepAliveTimeout, context.Time.TimestampFrequency);
-        _lane = new(context.Options, peer, context.Options.MaxCallsInFlight);
-        _calls = new PendingCall?[context.Options.MaxCallsInFlight];
+        _lanes = new(context.Options, peer);
+        _calls = new PendingCall?[CallLanes.SlotsOf(context.Options)];
         _free = new Stack<ushort>(_calls.Length);
         for (var slot = _calls.Length - 1; slot >= 0; slot--) _free.Push((ushort)slot);
         _queue = new OutgoingQueue(
@@ -78,7 +78,7 @@ internal sealed class ClientSession : IAsyncDisposable
         }
     }
 
-    public long QueuedBytes => _lane.QueuedBytes;
+    public long QueuedBytes => _lanes.QueuedBytes;
 
     public int Streams => Volatile.Read(ref _streams);
 
@@ -129,11 +129,12 @@ internal sealed class ClientSession : IAsyncDisposable
         string handler, ReadOnlyMemory<byte> request, IBufferWriter<byte> response, TimeSpan deadline, CancellationToken cancellationToken,
         out ValueTask answer)
     {
-        _lane.Enter(request.Length, _maxPayload);
+        var lane = _lanes.Of(handler);
+        lane.Enter(request.Length, _maxPayload);
         PendingCall call;
         lock (_free) call = Rent();
-        answer = call.Begin(_lane, handler, request, response, deadline);
-        if (!_queue.TryEnqueue(call) && call.TryWithdraw()) return false;
+        answer = call.Begin(lane, handler, request, response, deadline);
+        if (!_queue.TryEnqueue(call, StoreTraffic.Has(handler)) && call.TryWithdraw()) return false;
         call.Watch(cancellationToken);
         return true;
     }

@@ -34,6 +34,9 @@ internal sealed class IncomingCall : IOutgoingFrame
 
     public ulong Id { get; private set; }
 
+    /// <summary>Whether it is <see cref="StoreTraffic"/>.</summary>
+    public bool IsOfStore { get; set; }
+
     public int Size => FrameWriter.MaxOverhead + (_failure?.Size ?? _response.Length);
 
     public void Begin(ulong id, HandlerRegistry.NamedHandler<ISiteLinkHandler> handler, LinkMessage message, uint deadlineMilliseconds)

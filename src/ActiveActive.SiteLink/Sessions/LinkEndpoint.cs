@@ -11,6 +11,8 @@ namespace ActiveActive.SiteLink;
 /// <summary>The gRPC service: admits silos of peers, and nobody else, and keeps their sessions.</summary>
 internal sealed partial class LinkEndpoint : IDisposable
 {
+    private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(2);
+
     private readonly LinkContext _context;
     private readonly HandlerRegistry _handlers;
     private readonly LinkAdmission _admission;
@@ -72,7 +74,8 @@ internal sealed partial class LinkEndpoint : IDisposable
         if (!_sessions.IsEmpty)
         {
             using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            await Task.WhenAny(emptied.Task, Task.Delay(_context.Options.DrainTimeout, _context.Time, enough.Token)).ConfigureAwait(false);
+            var late = Task.Delay(_context.Options.DrainTimeout, _context.Time, enough.Token);
+            await Task.WhenAny(emptied.Task, late, WhenIdleAsync(enough.Token)).ConfigureAwait(false);
             await enough.CancelAsync().ConfigureAwait(false);
         }
 
@@ -89,6 +92,14 @@ internal sealed partial class LinkEndpoint : IDisposable
     }
 
     public void Dispose() => _stopped.Dispose();
+
+    /// <summary>A caller that finds no other silo of this site never disconnects.</summary>
+    private async Task WhenIdleAsync(CancellationToken cancellationToken)
+    {
+        await Task.Delay(TimeToLeave, _context.Time, cancellationToken).ConfigureAwait(false);
+        while (_sessions.Keys.Any(session => session.IsAtWork) || _streams.Values.Sum() > 0)
+            await Task.Delay(TimeToLeave / 100, _context.Time, cancellationToken).ConfigureAwait(false);
+    }
 
     private async Task<FailureFrame?> ServeAsync(DuplexEnd stream, RemoteSilo remote, int open, CancellationToken ended)
     {

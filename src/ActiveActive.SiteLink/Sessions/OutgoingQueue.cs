@@ -16,8 +16,10 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
     private readonly SiteLinkMetrics _metrics;
     private readonly Lock _lock = new();
     private readonly Queue<IOutgoingFrame> _queued = new();
+    private readonly Queue<IOutgoingFrame> _urgent = new();
     private readonly List<IOutgoingFrame> _batch = [];
     private ManualResetValueTaskSourceCore<bool> _wake;
+    private bool _isOthersTurn;
     private bool _asleep;
     private bool _closed;
 
@@ -37,12 +39,13 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
     }
 
     /// <summary>Queues a frame; false when the queue is closed, and the frame is then never written.</summary>
-    public bool TryEnqueue(IOutgoingFrame frame)
+    /// <remarks>Urgent frames and the others take turns at filling a message, so neither wait behind a backlog of the other.</remarks>
+    public bool TryEnqueue(IOutgoingFrame frame, bool isUrgent = false)
     {
         lock (_lock)
         {
             if (_closed) return false;
-            _queued.Enqueue(frame);
+            (isUrgent ? _urgent : _queued).Enqueue(frame);
             if (!_asleep) return true;
             _asleep = false;
         }
@@ -110,7 +113,7 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
             ValueTask wake;
             lock (_lock)
             {
-                if (_queued.Count > 0) return true;
+                if (_queued.Count + _urgent.Count > 0) return true;
                 if (_closed) return false;
                 _wake.Reset();
                 _asleep = true;
@@ -125,15 +128,24 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
     {
         lock (_lock)
         {
-            var bytes = 0;
-            while (_queued.TryPeek(out var next) && (_batch.Count == 0 || bytes + next.Size <= _maxBatchBytes))
-            {
-                bytes += next.Size;
-                _batch.Add(_queued.Dequeue());
-            }
+            var (first, second) = _isOthersTurn ? (_queued, _urgent) : (_urgent, _queued);
+            _isOthersTurn = !_isOthersTurn;
+            Take(second, Take(first, 0));
         }
 
         foreach (var frame in _batch) frame.WriteTo(to);
+    }
+
+    /// <returns>The bytes in the batch afterwards.</returns>
+    private int Take(Queue<IOutgoingFrame> from, int bytes)
+    {
+        while (from.TryPeek(out var next) && (_batch.Count == 0 || bytes + next.Size <= _maxBatchBytes))
+        {
+            bytes += next.Size;
+            _batch.Add(from.Dequeue());
+        }
+
+        return bytes;
     }
 
     /// <summary>Copies the batch: a held message counts as sent, like one in flight on a network.</summary>
@@ -155,7 +167,7 @@ internal sealed class OutgoingQueue : IValueTaskSource, IThreadPoolWorkItem
         lock (_lock)
         {
             _closed = true;
-            while (_queued.TryDequeue(out var frame)) _batch.Add(frame);
+            while (_queued.TryDequeue(out var frame) || _urgent.TryDequeue(out frame)) _batch.Add(frame);
         }
 
         Settle();

@@ -18,6 +18,7 @@ internal sealed partial class ServerSession
     private readonly DateTimeOffset _certificateEnds;
     private readonly int _maxResponse;
     private int _handled;
+    private int _ofStores;
     private int _received;
     private string? _reason;
     private TaskCompletionSource? _answered;
@@ -46,6 +47,15 @@ internal sealed partial class ServerSession
     public RemoteSilo Remote { get; }
 
     public TimeProvider Time => _context.Time;
+
+    /// <summary>Whether it handles a call whose sender would not send it again.</summary>
+    public bool IsAtWork
+    {
+        get
+        {
+            lock (_active) return _handled > _ofStores;
+        }
+    }
 
     /// <summary>Serves until either end leaves; returns why.</summary>
     public async Task<string> RunAsync()
@@ -100,7 +110,7 @@ internal sealed partial class ServerSession
         if (_context.Metrics.HandlersAreMeasured)
             _context.Metrics.Handled(Remote.Site, handler, failure is null ? "ok" : "failed", Time.GetElapsedTime(beganAt));
         lock (_active) _active.Remove(call.Id);
-        if (!_queue.TryEnqueue(call)) call.Written();
+        if (!_queue.TryEnqueue(call, call.IsOfStore)) call.Written();
     }
 
     internal void Return(IncomingCall call)
@@ -108,6 +118,7 @@ internal sealed partial class ServerSession
         lock (_active)
         {
             _handled--;
+            if (call.IsOfStore) _ofStores--;
             _free.Push(call);
             if (_handled == 0) _answered?.TrySetResult();
         }
@@ -238,12 +249,16 @@ internal sealed partial class ServerSession
         }
 
         IncomingCall? call = null;
+        var isOfStore = StoreTraffic.Has(handler.Name);
         lock (_active)
         {
-            if (_handled < _context.Options.MaxCallsHandled && !_active.ContainsKey(frame.Id))
+            var hasRoom = isOfStore ? _ofStores < StoreTraffic.MostCalls : _handled - _ofStores < _context.Options.MaxCallsHandled;
+            if (hasRoom && !_active.ContainsKey(frame.Id))
             {
                 _handled++;
+                if (isOfStore) _ofStores++;
                 call = _free.TryPop(out var pooled) ? pooled : new IncomingCall(this, _maxResponse);
+                call.IsOfStore = isOfStore;
                 _active.Add(frame.Id, call);
             }
         }

@@ -33,7 +33,9 @@ public sealed class StoreLane<TRequest, TAnswer>(
         {
             if (_waiting[request.Partition] >= bounds.QueueLength)
                 return Task.FromException<TAnswer>(
-                    new OverloadedException("the store cannot keep up with the writes of this partition.", TimeSpan.FromSeconds(1)));
+                    new OverloadedException(
+                        $"the store cannot keep up with the writes of this partition: {bounds.QueueLength} are waiting.",
+                        TimeSpan.FromSeconds(1)));
             _waiting[request.Partition]++;
             _queue.Enqueue(waiting);
             if (_running == atOnce) return waiting.Task;

@@ -10,7 +10,7 @@ public sealed class FullLinkTests
     [Theory]
     [InlineData(SiteLinkError.Overloaded, CallOutcome.NotApplied, 600_000, 3)]
     [InlineData(SiteLinkError.PeerOverloaded, CallOutcome.NotApplied, 600_000, 3)]
-    [InlineData(SiteLinkError.Overloaded, CallOutcome.NotApplied, 1, 1)]
+    [InlineData(SiteLinkError.PeerOverloaded, CallOutcome.NotApplied, 1, 1)]
     [InlineData(SiteLinkError.DeadlineExceeded, CallOutcome.Unknown, 600_000, 1)]
     public async Task Call_FailsTwice_IsRepeatedOnlyWhileTheLinkIsFullAndTimeIsLeft(
         SiteLinkError error, CallOutcome outcome, int milliseconds, int attempts)
@@ -19,10 +19,13 @@ public sealed class FullLinkTests
         var link = (FailingTwice)(object)peer;
         link.Failure = new SiteLinkException(error, outcome, SiteId.Parse("b"), "it failed.");
 
-        var thrown = await Record.ExceptionAsync(async () => await SiteLinkCalls.CallAsync(
-            peer, [1], TimeSpan.FromMilliseconds(milliseconds), TimeProvider.System, TestContext.Current.CancellationToken));
+        var queue = new LinkQueue(new WaitingWork(0, TimeSpan.MaxValue, TimeProvider.System));
 
-        Assert.Equal((attempts, attempts == 1 ? link.Failure : null), (link.Attempts, thrown));
+        var thrown = await Record.ExceptionAsync(async () => await queue.CallAsync(
+            peer, "any", [1], TimeSpan.FromMilliseconds(milliseconds), TestContext.Current.CancellationToken));
+
+        Assert.Equal((attempts, attempts == 1 ? outcome : null), (link.Attempts, (thrown as ActiveActiveException)?.Outcome));
+        Assert.Equal(attempts == 1 ? link.Failure.Slug : null, (thrown as ActiveActiveException)?.Slug);
     }
 
     public class FailingTwice : DispatchProxy

@@ -10,6 +10,9 @@ namespace ActiveActive.Arbitration;
 /// </remarks>
 internal sealed class StateLock(LockLimits limits)
 {
+    /// <summary>Each <see cref="Advance"/> looks at all that wait, and more would not get their turn within a timeout.</summary>
+    public const int MostWaiting = 10_000;
+
     private readonly List<LockHolder> _holders = [];
     private readonly List<LockRequest> _waiting = [];
 

@@ -15,7 +15,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class CityFeed(FarSiteOptions options, IServiceProvider services) : ICityFeed, ISiteLinkHandler
 {
-    public const string Name = "strong.feed";
+    public const string Name = StoreTraffic.FarFeed;
 
     /// <summary>Of one hop. A holder answers a cut only once its part is committed, which may wait for a silent store.</summary>
     private TimeSpan Patience => TimeSpan.FromSeconds(3) + (2 * Engine.Options.Timings.PeerSilence);

@@ -1,0 +1,116 @@
+using Orleans.Runtime;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Starts a burst of work no faster than the thread pool gets through it: a few pieces each time that the pool's queue has gone round.
+/// Leases, membership and the stores' answers wait in that queue too. Thread-safe.
+/// </summary>
+/// <remarks>It limits starts, not what is running, so work that waits for other work cannot deadlock here. Each sender has a line, and
+/// the lines take turns.</remarks>
+internal sealed class Pacer : IThreadPoolWorkItem
+{
+    /// <summary>The line of grains that are told to deactivate.</summary>
+    public static readonly GrainId Deactivations = GrainId.Create("aa.pacer", "deactivations");
+
+    private static readonly int PerRound = 16 * Environment.ProcessorCount;
+
+    /// <summary>So many start at once before it counts as a burst.</summary>
+    private static readonly int Unpaced = 8 * PerRound;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<GrainId, Queue<TaskCompletionSource>> _lines = [];
+    private readonly Queue<GrainId> _turns = [];
+    private int _started;
+    private int _waiting;
+    private bool _isQueued;
+
+    public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>Whether a piece may start at once. If not, it goes through <see cref="StartAsync{T}"/>.</summary>
+    public bool TryStart()
+    {
+        if (Waiting > 0) return false;
+        var started = Interlocked.Increment(ref _started);
+        if (started == Unpaced / 2)
+            lock (_gate) QueueRound();
+        return started <= Unpaced;
+    }
+
+    /// <summary>Starts a piece when its turn has come, in its grain's turns if it has any.</summary>
+    public Task<T> StartAsync<T>(GrainId sender, Func<T> start)
+    {
+        // Its continuation runs within the round, which keeps a sender's order.
+        var turn = new TaskCompletionSource();
+        var started = StartInTurnAsync(turn.Task, start);
+        lock (_gate)
+        {
+            if (!_lines.TryGetValue(sender, out var line))
+            {
+                _lines.Add(sender, line = []);
+                _turns.Enqueue(sender);
+            }
+
+            line.Enqueue(turn);
+            QueueRound();
+        }
+
+        return started;
+    }
+
+    /// <summary>Starts a piece that nobody waits for, now or in its turn.</summary>
+    public void Post(GrainId sender, Action start)
+    {
+        if (TryStart()) start();
+        else StartAsync(sender, Start).Ignore();
+
+        bool Start()
+        {
+            start();
+            return true;
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        for (var i = 0; i < PerRound && Next() is { } turn; i++) turn.SetResult();
+        lock (_gate)
+        {
+            (_isQueued, _started) = (false, 0);
+            if (_turns.Count > 0) QueueRound();
+        }
+    }
+
+    /// <summary>It counts as waiting until it has started, or its sender's next piece could overtake it.</summary>
+    private async Task<T> StartInTurnAsync<T>(Task turn, Func<T> start)
+    {
+        Interlocked.Increment(ref _waiting);
+        try
+        {
+            await turn.ConfigureAwait(TaskScheduler.Current != TaskScheduler.Default);
+            return start();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    private TaskCompletionSource? Next()
+    {
+        lock (_gate)
+        {
+            if (!_turns.TryDequeue(out var sender)) return null;
+            var line = _lines[sender];
+            if (line.Count > 1) _turns.Enqueue(sender);
+            else _lines.Remove(sender);
+            return line.Dequeue();
+        }
+    }
+
+    private void QueueRound()
+    {
+        if (!_isQueued) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        _isQueued = true;
+    }
+}
