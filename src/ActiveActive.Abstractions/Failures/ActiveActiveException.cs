@@ -26,6 +26,18 @@ public class ActiveActiveException : Exception
     [Id(1)]
     public CallOutcome Outcome { get; private set; }
 
+    /// <summary>The grain whose call was refused before it began, and should wait for an owner; otherwise none.</summary>
+    [Id(2)]
+    internal GrainId Awaited { get; private set; }
+
+    /// <summary>A copy with <see cref="Awaited"/>.</summary>
+    internal ActiveActiveException Awaiting(GrainId grain)
+    {
+        var copy = (ActiveActiveException)MemberwiseClone();
+        copy.Awaited = grain;
+        return copy;
+    }
+
     /// <summary>The same failure with another outcome. A copy, because several callers may have been given this one.</summary>
     internal ActiveActiveException WithOutcome(CallOutcome outcome)
     {

@@ -27,6 +27,12 @@ internal sealed class CallEffects
     /// <summary>Whether a step has been applied, may have been, or is still in flight.</summary>
     public bool MayBeApplied => Volatile.Read(ref _steps) > 0;
 
+    /// <summary>Whether the call has been answered, so that it waits for none of the calls that it has made.</summary>
+    public bool HasEnded { get; set; }
+
+    /// <summary>Whether a grain call that it has made has timed out.</summary>
+    public bool HasUnansweredCall { get; set; }
+
     /// <summary>Whether a refusal tells its caller to try again, here or in another site.</summary>
     public static bool InvitesRetry(Exception error) => error is ActiveActiveException
     {

@@ -18,6 +18,15 @@ public static class StrongGroups
     /// </summary>
     public const string NotForwarded = "aa.strong.not-forwarded";
 
+    /// <summary>Grain property of the classes whose calls wait for the next owner.</summary>
+    internal const string AwaitsOwnerProperty = "aa.awaits-owner";
+
+    /// <summary>Property of <see cref="GrainType"/> with <c>Sharing:Default=Strong</c>: the timeout of a call, for front ends.</summary>
+    internal const string CallTimeoutProperty = "aa.call-timeout";
+
+    /// <summary>The type of the grains that stand for the groups.</summary>
+    internal const string GrainType = "aa.strong-group";
+
     /// <summary>Maximum groups per installation.</summary>
     public const int Max = 1024;
 

@@ -1,24 +1,48 @@
-using Orleans;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Transactions;
 using Orleans.CodeGeneration;
-using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>A call that has reached a grain with strong state, or its relay.</summary>
 /// <param name="Context">The call.</param>
 /// <param name="Request">Its request.</param>
-/// <param name="Stays">Whether it must not be forwarded to another site.</param>
+/// <param name="Caller">Who waits for it.</param>
 /// <param name="Resent">For a one-way call, how often a silo has sent it again.</param>
-internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, bool Stays, int Resent)
+/// <param name="IsCalledBack">Whether it has passed the grain's queue (<see cref="CallCycles"/>).</param>
+internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, Caller Caller, int Resent, bool IsCalledBack)
 {
-    public bool IsOneWay => (Request.Options & InvokeMethodOptions.OneWay) != 0 && Resent != StrongRedirects.Awaited;
+    public const string ResentKey = "aa.strong.resent";
 
-    /// <summary>Whether a grain has made it, or other code in a silo: Orleans names that client after the silo that hosts it.</summary>
-    public bool IsFromSilo => Context.SourceId is not { } source || !source.IsClient() || source.Key.AsSpan().StartsWith("hosted-"u8);
+    /// <summary>In place of a count: the method is one-way, but a silo of release 4 waits for the call.</summary>
+    private const int Awaited = -1;
 
-    /// <summary>Whether a grain's turn or a transaction's locks may last until it is answered.</summary>
-    public bool KeepsOthersBusy => !IsOneWay && (WorkAge.IsNoted || Request is TransactionRequestBase { TransactionInfo: not null });
+    /// <summary>Whether the running call has any of the marks that <see cref="Receive"/> takes.</summary>
+    public static bool IsMarked => RequestContext.Get(StrongGroups.NotForwarded) is not null
+        || RequestContext.Get(ResentKey) is not null || RequestContext.Get(CallCycles.ChainKey) is not null;
 
-    /// <summary>Whether its sender follows redirects, as silos and gateways do; Orleans' plain client does not.</summary>
-    public bool IsRepeated => !IsOneWay && (Stays || IsFromSilo);
+    public bool AlwaysInterleaves => (Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0;
+
+    /// <summary>Takes its marks from the request context: they are not meant for the calls that the grain makes.</summary>
+    public static ArrivedCall Receive(IIncomingGrainCallContext context, IRequest request)
+    {
+        var stays = StrongGroups.IsNotForwarded(context.TargetId) && RequestContext.Remove(StrongGroups.NotForwarded);
+        var resent = RequestContext.Get(ResentKey) is int count && RequestContext.Remove(ResentKey) ? count : 0;
+        var caller = (request.Options & InvokeMethodOptions.OneWay) != 0 && resent != Awaited ? Caller.Nobody
+            : stays ? Caller.Router
+            : IsInSilo(context.SourceId) ? Caller.Silo : Caller.Client;
+        return new(context, request, caller, resent, CallCycles.Receive());
+    }
+
+    public CallFacts ReadFacts() => new(Context.TargetId, Caller)
+    {
+        WorkBegan = Caller == Caller.Nobody ? null : WorkAge.Of(Request),
+        IsOfProtocol = TransactionCalls.IsOfProtocol(Request),
+        IsToParticipant = Request.GetTarget() is ITransactionParticipant,
+        AlwaysInterleaves = AlwaysInterleaves,
+        IsFromItself = Context.SourceId == Context.TargetId,
+    };
+
+    /// <summary>Whether it is a grain, or other code in a silo: Orleans names that client after the silo that hosts it.</summary>
+    private static bool IsInSilo(GrainId? sender) => sender is not { } id || !id.IsClient() || id.Key.AsSpan().StartsWith("hosted-"u8);
 }

@@ -2,7 +2,6 @@ using ActiveActive.Transactions;
 using Orleans;
 using Orleans.CodeGeneration;
 using Orleans.Runtime;
-using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
 
@@ -18,9 +17,6 @@ internal sealed class CallOutcomeFilter : IIncomingGrainCallFilter
         context.Request is IRequest request && (request.Options & InvokeMethodOptions.ReadOnly) == 0
         && !context.TargetId.IsSystemTarget() && request.GetTarget() is not (ISiteExtension or ITransactionCoordinator or StrongGroupGrain);
 
-    private static bool IsTick(IInvokable request) =>
-        request.GetInterfaceType() == typeof(IStrongRemindable) || request.GetInterfaceType() == typeof(IRemindable);
-
     private static async Task WatchAsync(IIncomingGrainCallContext context)
     {
         var effects = CallEffects.Current = new();
@@ -34,10 +30,14 @@ internal sealed class CallOutcomeFilter : IIncomingGrainCallFilter
         {
             throw whole;
         }
-        catch (TimeoutException error) when (IsTick(context.Request))
+        catch (TimeoutException error) when (effects.HasUnansweredCall && context.Request.GetInterfaceType() == typeof(IStrongRemindable))
         {
             // The reminder would take it for the timeout of its own call, which means that the grain is still at work.
             throw new OutcomeUnknownException($"a call that the reminder's tick made was not answered: {error.Message}");
+        }
+        finally
+        {
+            effects.HasEnded = true;
         }
     }
 }

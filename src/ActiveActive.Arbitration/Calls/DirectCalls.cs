@@ -13,11 +13,12 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Sends a transaction's calls directly over the site link when the other site owns the grain. A relay would cost an activation and an
-/// extra message, and most of a transaction's calls may cross sites. So may the outbox's deliveries.
+/// extra message, and most of a transaction's calls may cross sites. So may the outbox's deliveries. A silo that has left sends all its
+/// calls this way: it may be its site's last, which has nowhere to place a relay.
 /// </summary>
 internal sealed class DirectCalls(
     StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller,
-    GrainPropertiesResolver types)
+    GrainPropertiesResolver types, OneWayCalls oneWay)
 {
     private readonly ConcurrentDictionary<GrainType, bool> _areStrong = new();
     private readonly IOutgoingGrainCallFilter[] _filters = [.. filters];
@@ -36,8 +37,8 @@ internal sealed class DirectCalls(
     /// <returns>Null if it was not applied and should take the usual path.</returns>
     public async ValueTask<Response?> TryCallAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
     {
-        // A one-way call must not block its caller, and here it would.
-        if ((options & InvokeMethodOptions.OneWay) != 0 || !IsStrong(grain.GrainId.Type)) return null;
+        var (isOneWay, hasLeft) = ((options & InvokeMethodOptions.OneWay) != 0, runtime.Stop.HasLeft);
+        if ((isOneWay && !hasLeft) || !IsStrong(grain.GrainId.Type)) return null;
         var group = runtime.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
             || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
@@ -50,7 +51,7 @@ internal sealed class DirectCalls(
             await call.Invoke().ConfigureAwait(false);
             return call.Response ?? throw new InvalidOperationException($"an outgoing call filter did not invoke {call.MethodName}.");
         }
-        catch (NotOwnerException redirect) when (redirect.Group == group)
+        catch (NotOwnerException redirect) when (redirect.Group == group && !hasLeft)
         {
             runtime.Engine.Locator.Learn(redirect);
             return null;
@@ -58,6 +59,12 @@ internal sealed class DirectCalls(
 
         async Task<Response> SendAsync()
         {
+            if (isOneWay)
+            {
+                oneWay.Keep(grain.GrainId, grain.InterfaceType, request, resent: 0);
+                return Response.Completed;
+            }
+
             try
             {
                 return await link.SendAsync(owner.Site, grain.GrainId, grain.InterfaceType, request).ConfigureAwait(false);

@@ -36,24 +36,36 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
             ? SendAsync<T>(sender, reference, request, options) : calls.InvokeMethodAsync<T>(reference, request, options);
 
     /// <inheritdoc/>
-    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        SenderOf(reference, request) is { } sender
-            ? new(SendAsync<object>(sender, reference, request, options).AsTask()) : calls.InvokeMethodAsync(reference, request, options);
+    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        if ((options & InvokeMethodOptions.OneWay) != 0)
+            using (BeginOneWay(request)) return calls.InvokeMethodAsync(reference, request, options);
+
+        return SenderOf(reference, request) is { } sender
+            ? new(SendAsync<object>(sender, reference, request, options).AsTask())
+            : calls.InvokeMethodAsync(reference, request, options);
+    }
 
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        if (!TransactionCalls.IsOfAnyProtocol(request)) CallEffects.Current?.BeginStep();
-        // Nobody waits for it, so it is work of its own.
-        using var own = CapturedContext.Capture();
-        CallCycles.Forget();
-        WorkAge.Forget();
-        OwnLocks.Forget();
+        using var own = BeginOneWay(request);
         calls.InvokeMethod(reference, request, options);
     }
 
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => calls.Cast(grain, interfaceType);
+
+    /// <summary>Nobody waits for it, so it is work of its own.</summary>
+    private static CapturedContext BeginOneWay(IInvokable request)
+    {
+        if (!TransactionCalls.IsOfAnyProtocol(request)) CallEffects.Current?.BeginStep();
+        var before = CapturedContext.Capture();
+        CallCycles.Forget();
+        WorkAge.Forget();
+        OwnLocks.Forget();
+        return before;
+    }
 
     /// <returns>Null if there is nothing to note.</returns>
     private Sender? SenderOf(GrainReference reference, IInvokable request)
@@ -84,6 +96,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         }
         catch (Exception thrown)
         {
+            if (thrown is TimeoutException) sender.Effects?.HasUnansweredCall = true;
             var error = TransactionCalls.AsOrleans(request, thrown);
             if (effects is not null && TransactionFailures.Translate(error) is ActiveActiveException { Outcome: CallOutcome.NotApplied })
             {

@@ -1,17 +1,18 @@
 using System.Runtime.ExceptionServices;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 using Orleans.CodeGeneration;
-using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
+using Orleans.Transactions;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Follows the redirects of a call to a grain with strong state, so that a handover fails no caller in a silo. One that was sent before the
-/// grain's code ran is followed until the call's time is up; any other once, and only within the cluster.
+/// grain's code ran is followed until the call's time is up; any other once, and only within the cluster. A call to an
+/// unchanged grain also waits while its group has no owner that can be reached.
 /// </summary>
 /// <remarks>A silo that runs a request in-process clears its arguments afterwards, so resending it would make a call with only default
 /// values. The arguments are therefore saved and restored.</remarks>
@@ -30,23 +31,10 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
         followed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(100, 2 << Math.Min(followed, 6)));
 
     /// <inheritdoc/>
-    /// <remarks>Not pooled: most proxies need a task, and this way the state machine is that task.</remarks>
-    public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
-    {
-        if (!WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false) WorkAge.NoteGrain();
-        if (DirectCalls.MayTake(request) && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
-            return (T?)answer.Result;
-        var arguments = Arguments(request);
-        CallCycles.Send(reference.GrainId);
-        try
-        {
-            return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
-        }
-        catch (NotOwnerException redirect) when (Concerns(reference, redirect))
-        {
-            return await FollowAsync<T>(reference, request, options, arguments, redirect).ConfigureAwait(false);
-        }
-    }
+    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        Runtime.Engine.Pacer.TryStart() || HoldsLocks(request)
+            ? CallAsync<T>(reference, request, options)
+            : new(CallInTurnAsync<T>(reference, request, options));
 
     /// <inheritdoc/>
     public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -54,48 +42,113 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
 
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        orleans.InvokeMethod(reference, request, options);
+        InvokeMethodAsync<object>(reference, request, options).AsTask().Ignore();
 
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
-    private async Task<T?> FollowAsync<T>(
-        GrainReference reference, IInvokable request, InvokeMethodOptions options, object?[]? arguments, NotOwnerException redirect)
+    /// <summary>Others wait for such a call, so it waits for nobody.</summary>
+    private static bool HoldsLocks(IInvokable request) => TransactionCalls.IsOfProtocol(request)
+        || (TransactionCalls.Joins(request) && TransactionContext.GetTransactionInfo() is not null);
+
+    private Task<T?> CallInTurnAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        var (time, stays) = (Runtime.Engine.Clock, StrongGroups.IsNotForwarded(reference.GrainId));
-        var limit = request.GetDefaultResponseTimeout()
-            ?? services.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout;
-        var (began, hasRunTwice) = (time.GetTimestamp(), false);
+        var (engine, limit) = (Runtime.Engine, LimitOf(request));
+        var (began, sender) = (engine.Now, StrongGroups.IsNotForwarded(reference.GrainId) ? default : Contexts.GrainContext?.GrainId);
+        return engine.Pacer.StartAsync(sender ?? default, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
+            ? CallAsync<T>(reference, request, options).AsTask()
+            : throw WaitingWork.Refusal($"silo {engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();
+    }
+
+    /// <remarks>Not pooled: most proxies need a task, and this way the state machine is that task.</remarks>
+    private async ValueTask<T?> CallAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        if ((options & InvokeMethodOptions.OneWay) == 0 && !WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false)
+            WorkAge.NoteGrain();
+        var arguments = Arguments(request);
+        try
+        {
+            if ((DirectCalls.MayTake(request) || Runtime.Stop.HasLeft)
+                && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
+                return (T?)answer.Result;
+
+            CallCycles.Send(reference.GrainId);
+            return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+        }
+        catch (ActiveActiveException refusal) when (Concerns(reference, request, refusal))
+        {
+            return await FollowAsync<T>(reference, request, options, arguments, refusal).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<T?> FollowAsync<T>(
+        GrainReference reference, IInvokable request, InvokeMethodOptions options, object?[]? arguments, ActiveActiveException refusal)
+    {
+        using var passing = Runtime.Stop.Pass();
+        var (engine, stays, limit) = (Runtime.Engine, StrongGroups.IsNotForwarded(reference.GrainId), LimitOf(request));
+        var (until, hasRunTwice) = (engine.Now + limit, false);
         CallCycles.GiveUp(reference.GrainId);
         for (var followed = 0; ; followed++)
         {
-            if (redirect.IsRejection)
+            Restore(request, arguments);
+            if (refusal is NotOwnerException redirect)
             {
-                TransactionCalls.CountAsAnswered(request);
-                redirect = redirect.BeforeCall();
+                if (redirect.IsRejection)
+                {
+                    TransactionCalls.CountAsAnswered(request);
+                    redirect = redirect.BeforeCall();
+                }
+
+                var isHere = redirect.OwnerSite == Runtime.Site;
+                if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
+                hasRunTwice |= !redirect.IsBeforeCall;
+                if (engine.Now >= until)
+                    throw new OwnerUnreachableException($"group {redirect.Group} was still changing owners after {limit}.", redirect);
+            }
+            else if (!await WaitForOwnerAsync(reference.GrainId, until - (limit / 10), request.GetCancellationToken()).ConfigureAwait(false))
+            {
+                throw refusal.Awaiting(default);
             }
 
-            var isHere = redirect.OwnerSite == Runtime.Site;
-            if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
-            hasRunTwice |= !redirect.IsBeforeCall;
-            if (time.GetElapsedTime(began) >= limit)
-                throw new OwnerUnreachableException($"group {redirect.Group} was still changing owners after {limit}.", redirect);
-            await Task.Delay(PauseAfter(followed), time, CancellationToken.None).ConfigureAwait(false);
-            Restore(request, arguments);
+            await Task.Delay(PauseAfter(followed), engine.Clock, CancellationToken.None).ConfigureAwait(false);
+            if (!engine.Pacer.TryStart()) await engine.Pacer.StartAsync(reference.GrainId, static () => true).ConfigureAwait(false);
+            if (CallEffects.Current is { HasEnded: true }) WorkAge.NoteOutlived();
             try
             {
-                return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+                return Runtime.Stop.HasLeft && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer
+                    ? (T?)answer.Result
+                    : await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
             }
-            catch (NotOwnerException next) when (Concerns(reference, next))
+            catch (ActiveActiveException next) when (Concerns(reference, request, next))
             {
-                redirect = next;
+                refusal = next;
             }
         }
     }
 
-    /// <summary>Records the owner; returns whether it owns the called grain. Any other redirect comes from a nested call.</summary>
-    private bool Concerns(GrainReference called, NotOwnerException owner)
+    /// <returns>Whether one can be reached in time. That ends early enough for the caller's own caller to hear the refusal.</returns>
+    private async Task<bool> WaitForOwnerAsync(GrainId grain, MonotonicTime until, CancellationToken cancellationToken)
     {
+        var (engine, group) = (Runtime.Engine, Runtime.GroupOf(grain));
+        while (engine.Now < until && !Runtime.Stop.IsOver)
+        {
+            if (engine.Locator.Reachable(group) is not null) return true;
+            if (Runtime.Stop.HasLeft) break;
+            await engine.Locator.WatchAsync(group).WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        return false;
+    }
+
+    private TimeSpan LimitOf(IInvokable request) => request.GetDefaultResponseTimeout() ?? Runtime.Engine.Waiting.Patience;
+
+    /// <summary>Records the owner; returns whether the call can be sent again. Any other refusal comes from a nested call.</summary>
+    private bool Concerns(GrainReference called, IInvokable request, ActiveActiveException refusal)
+    {
+        // A call of another site waits there.
+        if (refusal is not NotOwnerException owner)
+            return refusal.Awaited == called.GrainId && !StrongGroups.IsNotForwarded(called.GrainId) && !HoldsLocks(request);
+
         Runtime.Engine.Locator.Learn(owner);
         return owner.Group == Runtime.GroupOf(called.GrainId);
     }

@@ -1,6 +1,7 @@
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.Options;
 using Orleans;
+using Orleans.CodeGeneration;
 using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Serialization;
@@ -23,16 +24,28 @@ internal sealed class SiteLinkCalls(
     /// <returns>The response, including any exception.</returns>
     /// <exception cref="SiteUnavailableException">The site cannot be reached; not applied.</exception>
     /// <exception cref="ActiveActiveException">Its outcome says what became of the call.</exception>
-    public async ValueTask<Response> SendAsync(
-        SiteId site, GrainId target, GrainInterfaceType interfaceType, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
+    public ValueTask<Response> SendAsync(
+        SiteId site, GrainId target, GrainInterfaceType interfaceType, IInvokable request, CallTarget kind = CallTarget.SingleInstance) =>
+        request is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0
+            ? new(SendOneWayAsync(site, Encode(target, interfaceType, request, kind)))
+            : SendAsync(site, Encode(target, interfaceType, request, kind), DeadlineOf(request), request.GetCancellationToken());
+
+    /// <summary>Passes a one-way call on. The response says whether that site has taken it, not whether it has run.</summary>
+    public Task<Response> SendOneWayAsync(SiteId site, byte[] payload) => SendAsync(site, payload, Longest, default).AsTask();
+
+    /// <summary>A call as it crosses the link, with the running request context.</summary>
+    public byte[] Encode(GrainId target, GrainInterfaceType interfaceType, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
+    {
+        var context = RequestContext.Entries.ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal);
+        return calls.SerializeToArray(new ForwardedCall(target, interfaceType, request, context, kind));
+    }
+
+    private async ValueTask<Response> SendAsync(SiteId site, byte[] payload, TimeSpan limit, CancellationToken cancellationToken)
     {
         if (link is not { IsEnabled: true }) throw new SiteUnavailableException($"there is no site link to site {site}.");
-        var context = RequestContext.Entries.ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal);
-        var payload = calls.SerializeToArray(new ForwardedCall(target, interfaceType, request, context, kind));
         try
         {
-            var answer = await queue.CallAsync(
-                link.GetPeer(site), StrongCallHandler.Name, payload, DeadlineOf(request), request.GetCancellationToken());
+            var answer = await queue.CallAsync(link.GetPeer(site), StrongCallHandler.Name, payload, limit, cancellationToken);
             using (ObserverIds.ReadFrom(site)) return responses.Deserialize(answer)!;
         }
         catch (SiteLinkException failure)

@@ -46,9 +46,10 @@ internal sealed partial class StrongCallHandler(
         if (call?.Request is not IInvokable invokable || Grains.GetGrain(call.Target, call.Interface) is not GrainReference target)
             throw new InvalidRequestException("payload", "the request is not a grain call.");
         foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
+        var isOneWay = invokable is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0;
         if (call.Kind != CallTarget.Observer) RequestContext.Set(StrongGroups.NotForwarded, call.Target);
         for (var i = 0; i < invokable.GetArgumentCount(); i++)
-            if (invokable.GetArgument(i) is CancellationToken) invokable.SetArgument(i, cancellationToken);
+            if (invokable.GetArgument(i) is CancellationToken) invokable.SetArgument(i, isOneWay ? CancellationToken.None : cancellationToken);
         Observers.TranslateArguments(invokable, request.From, call.Target);
         var sender = call.Kind == CallTarget.Unstated ? services.GetRequiredService<RedirectedCalls>() : Unfiltered;
         response.Write(Encode(FindMismatch(call, request.From) is { } refusal
@@ -84,16 +85,17 @@ internal sealed partial class StrongCallHandler(
 
     private async Task<Response> AnswerAsync(RedirectedCalls sender, GrainReference target, IInvokable invokable)
     {
-        Runtime.HandOvers.OnForwarded(1);
+        using var passing = Runtime.Stop.Pass();
         try
         {
             var options = invokable is RequestBase made ? made.Options : InvokeMethodOptions.None;
             if ((options & InvokeMethodOptions.OneWay) != 0)
             {
                 if (!Runtime.IsStrong(target.GrainId)) return await NotifyAsync(sender, target, invokable, options);
-                // If the group has moved, the sender has to follow it: this silo may be stopping.
-                options &= ~InvokeMethodOptions.OneWay;
-                StrongRedirects.SendAwaited();
+                // Otherwise the sender keeps it: this silo may be stopping.
+                var (locator, group) = (Runtime.Engine.Locator, Runtime.GroupOf(target.GrainId));
+                if (locator.Reachable(group) != Runtime.Site)
+                    return Response.FromException(locator.Redirect(group) is var why && why is NotOwnerException to ? to.BeforeCall() : why);
             }
 
             // A stopping silo could not activate the relay that would say so.
@@ -105,10 +107,6 @@ internal sealed partial class StrongCallHandler(
         catch (Exception error)
         {
             return Response.FromException(error);
-        }
-        finally
-        {
-            Runtime.HandOvers.OnForwarded(-1);
         }
     }
 

@@ -1,15 +1,14 @@
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.Logging;
 using Orleans;
-using Orleans.CodeGeneration;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Before a call to a grain with strong state: makes its states ready and lets the call in, or has <see cref="StrongRedirects"/> send it
-/// to where it belongs.
+/// Before a call to a grain with strong state: carries out what <see cref="GroupAdmission"/> rules, until the call has run or left.
 /// </summary>
 internal sealed class StrongIncomingFilter(
     StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog,
@@ -23,8 +22,9 @@ internal sealed class StrongIncomingFilter(
         if (context.Request is not IRequest request) return TickAsync(context, activation);
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
         // Most calls need no decision, and the state machines below would cost more than many of them do.
-        if (activation is not { Cycles: null, Group.Departure: null, IsInDoubt: false, IsReady: true } || IsMarked())
-            return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request);
+        var isOpen = activation is { Group.IsLeaving: false, IsInDoubt: false, IsReady: true };
+        if (!isOpen || activation.Cycles is not null || ArrivedCall.IsMarked)
+            return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request, isOpen);
         var call = context.Invoke();
         return call.IsCompleted ? call : CountAsync(call, activation);
     }
@@ -32,10 +32,6 @@ internal sealed class StrongIncomingFilter(
     /// <summary>A client cancels a call by its message's id, which only this activation knows. Orleans' interface is internal.</summary>
     private static bool IsCancellation(IInvokable request) =>
         request.GetTarget() is IGrainContext && request.GetInterfaceType().Name == "IGrainCallCancellationExtension";
-
-    private static bool IsMarked() =>
-        RequestContext.Get(StrongGroups.NotForwarded) is not null || RequestContext.Get(StrongRedirects.ResentKey) is not null
-        || RequestContext.Get(CallCycles.ChainKey) is not null;
 
     private static async Task CountAsync(Task call, StrongActivation activation)
     {
@@ -53,7 +49,8 @@ internal sealed class StrongIncomingFilter(
     /// <summary>A timer's tick waits for the lease. A refusal would stop the timer: Orleans rearms it only after a tick has run.</summary>
     private static async Task TickAsync(IIncomingGrainCallContext context, StrongActivation activation)
     {
-        if (activation.Lease is not { } lease || await lease.WhenValidAsync()) await RunAsync(context, activation, isAwaited: false);
+        if (activation.Lease is not { } lease || await lease.WhenValidAsync())
+            await RunAsync(context, activation, isAwaited: !activation.Group.IsLeaving);
         else context.Result = null;
     }
 
@@ -62,50 +59,73 @@ internal sealed class StrongIncomingFilter(
         request is TransactionRequestBase { IsTransactionRequired: true } or TransactionRequestBase { TransactionInfo: not null }
         || request.GetTarget() is ITransactionParticipant;
 
-    private async Task AdmitAsync(IIncomingGrainCallContext context, StrongActivation activation, IRequest request)
+    private async Task AdmitAsync(IIncomingGrainCallContext context, StrongActivation activation, IRequest request, bool isOpen)
     {
-        // These mark only this call, not the nested calls that the grain makes.
-        var stays = StrongGroups.IsNotForwarded(context.TargetId);
-        if (stays) RequestContext.Remove(StrongGroups.NotForwarded);
-        var isCalledBack = CallCycles.Receive();
-        var call = new ArrivedCall(context, request, stays, StrongRedirects.ReceiveResent());
+        var call = ArrivedCall.Receive(context, request);
         if (activation.IsRelay && farReads is not null && await farReads.TryAnswerAsync(context, request, activation.Group.Id)) return;
-        var isAwaited = true;
+
+        var ruling = isOpen && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
+        if (ruling is RulingKind.Serve or RulingKind.ServeAside) await RunAsync(context, activation, isAwaited: ruling == RulingKind.Serve);
+    }
+
+    /// <returns>The last ruling. Unless that serves the call, it has been dealt with.</returns>
+    private async ValueTask<RulingKind> FollowRulingsAsync(ArrivedCall call, StrongActivation activation)
+    {
+        using var passing = runtime.Stop.Pass();
+        var (engine, group) = (runtime.Engine, activation.Group);
+        var (facts, began) = (call.ReadFacts() with { IsBehindOthers = redirects.IsBehindOthers(call, group.Id) }, engine.Now);
+        var refusal = FailedActivations.RefusalOf(activation);
+        while (refusal is null or NotOwnerException)
+        {
+            var (ruling, changed) = group.Decide(facts with { Waited = engine.Now - began, IsTurnedAway = refusal is not null }, activation);
+            redirects.CarryOut(ruling.Fate, activation.Context);
+            switch (ruling.Kind)
+            {
+                case RulingKind.Serve or RulingKind.ServeAside:
+                    if ((refusal = await PrepareAsync(call, activation)) is null) return ruling.Kind;
+                    break;
+                case RulingKind.Wait:
+                    await changed!.WaitAsync(ruling.Patience + TimeSpan.FromMilliseconds(1), engine.Clock)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                    break;
+                case RulingKind.ReadArbiter:
+                    await engine.Locator.ListAsync();
+                    facts = facts with { Listings = facts.Listings + 1 };
+                    break;
+                case RulingKind.Forward:
+                    if (await redirects.TryForwardAsync(call, group.Id, ruling.Location!)) return ruling.Kind;
+                    facts = facts with { Unreached = ruling.Location!.Epoch, Listings = 0 };
+                    break;
+                default:
+                    redirects.Answer(call, group.Id, ruling);
+                    return ruling.Kind;
+            }
+        }
+
+        redirects.Refuse(call, refusal);
+        return RulingKind.Refuse;
+    }
+
+    /// <summary>Waits until the grain's states and turns allow a call that was let in.</summary>
+    /// <returns>Why it cannot begin after all; null if it can.</returns>
+    private async ValueTask<ActiveActiveException?> PrepareAsync(ArrivedCall call, StrongActivation activation)
+    {
         try
         {
-            if (activation.IsRelay) throw await redirects.AtRelayAsync(call, activation.Group);
             if (!activation.IsReady) await activation.ReadyAsync();
-            if (activation.Group.Departure is { } departure) isAwaited = AdmitDuring(departure, call, activation);
-            if (isCalledBack && activation.Cycles is { } cycles && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
+            if (call is { IsCalledBack: true, AlwaysInterleaves: false } && activation.Cycles is { } cycles
                 && !await cycles.MustEnterAsync(runtime.Engine, cycleLog))
-                throw runtime.Engine.Locator.Redirect(activation.Group.Id);
-            var isInDoubt = activation.IsInDoubt && !IsOfTransaction(request);
+                return runtime.Engine.Locator.Redirect(activation.Group.Id);
+
+            var isInDoubt = activation.IsInDoubt && !IsOfTransaction(call.Request);
             if (isInDoubt) await activation.WhenCertainAsync();
-            if (isInDoubt || isCalledBack) await activation.ReadyAsync(); // the lease may have ended during those waits
+            if (isInDoubt || call.IsCalledBack) await activation.ReadyAsync(); // the lease may have ended during those waits
+            return null;
         }
         catch (ActiveActiveException refusal)
         {
-            await redirects.RefuseAsync(call, refusal);
-            return;
+            return refusal;
         }
-
-        await RunAsync(context, activation, isAwaited);
-    }
-
-    /// <summary>Work that began before a handover is finished here. Later work goes to the new owner, if its caller can wait.</summary>
-    /// <returns>Whether the activation has to stay open for the calls that this one makes.</returns>
-    private bool AdmitDuring(Departure departure, ArrivedCall call, StrongActivation activation)
-    {
-        if (departure.Serves(call))
-        {
-            departure.OnServed(call.Context.TargetId);
-            return true;
-        }
-
-        // A running call may be waiting for one that interleaves, as a long poll does for its event; or for the grain that calls.
-        var mayRelease = activation.Running > 0 && ((call.Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0
-            || (departure.IsOpen && activation.WaitsForOthers && call.KeepsOthersBusy));
-        return call.IsRepeated && !mayRelease ? throw runtime.Engine.Locator.Redirect(activation.Group.Id) : false;
     }
 
     private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, bool isAwaited)

@@ -1,169 +1,79 @@
-using ActiveActive.Transactions;
-using Orleans.Runtime;
+using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>The grains of one group that are active in this silo, and whether the group is about to leave it. Thread-safe.</summary>
-internal sealed class GroupActivations(GroupId id, TimeProvider time)
+/// <summary>The grains of one group that are active in this silo. Puts their questions to its <see cref="GroupAdmission"/>.</summary>
+/// <remarks>Thread-safe: it takes the engine's lock, so that no ruling sees half a step.</remarks>
+internal sealed class GroupActivations(GroupId id, OwnershipEngine engine)
 {
-    private readonly Lock _gate = new();
     private readonly HashSet<StrongActivation> _active = [];
-    private volatile Departure? _departure;
-    private int _departing;
-    private int _ticks;
+    private TaskCompletionSource? _changed;
 
     public GroupId Id => id;
 
-    /// <summary>Null unless the group is about to leave.</summary>
-    public Departure? Departure => _departure;
+    public GroupAdmission Admission { get; } = engine.Locator.AdmissionOf(id);
+
+    /// <summary>Without the lock: a departure waits for a call that has just missed its beginning.</summary>
+    public bool IsLeaving => Admission.Departure is not null;
 
     /// <summary>The age of what its grains do now (<see cref="WorkAge"/>): all that they still do is older than their departure.</summary>
-    public long WorkBegan => _departure is { } departure ? departure.Since - 1 : time.GetUtcNow().UtcTicks;
+    public long WorkBegan => Admission.Departure is { } departure ? departure.Since - 1 : engine.Clock.GetUtcNow().UtcTicks;
 
-    /// <summary>Adds a grain that is being created.</summary>
-    /// <returns>False if the group is leaving and nothing needs the grain before that; a relay takes its place.</returns>
+    /// <summary>Read them under the engine's lock.</summary>
+    public IReadOnlyCollection<StrongActivation> Active => _active;
+
+    /// <inheritdoc cref="GroupAdmission.TryActivate"/>
     public bool TryAdd(StrongActivation activation)
     {
-        lock (_gate) return _departure?.TryAdmit(activation.Context.GrainId) != false && _active.Add(activation);
+        lock (engine.Gate) return Admission.TryActivate(engine.Machine, activation.Context.GrainId) && _active.Add(activation);
     }
 
     public void Remove(StrongActivation activation)
     {
-        lock (_gate) _active.Remove(activation);
+        lock (engine.Gate)
+        {
+            if (_active.Remove(activation)) Admission.OnEnded();
+            activation.IsGone = true;
+        }
     }
 
-    /// <summary>Begins to fire reminders. The group waits for <see cref="EndTick"/>, or its next holder would fire them again.</summary>
-    /// <returns>False if the group is leaving.</returns>
+    /// <inheritdoc cref="GroupAdmission.TryBeginTick"/>
     public bool TryBeginTick()
     {
-        lock (_gate)
-        {
-            if (_departure is null) _ticks++;
-            return _departure is null;
-        }
+        lock (engine.Gate) return Admission.TryBeginTick();
     }
 
     public void EndTick()
     {
-        lock (_gate) _ticks--;
+        lock (engine.Gate) Admission.OnEnded();
     }
 
-    /// <summary>Begins a departure, or joins the one under way. Each call needs an <see cref="EndDeparture"/>.</summary>
-    /// <returns>The one under way now.</returns>
-    public Departure BeginDeparture(Departure departure)
+    /// <inheritdoc cref="Departure.Releases"/>
+    public bool Releases(GrainId grain, bool isQuiet)
     {
-        lock (_gate)
+        lock (engine.Gate) return Admission.Departure?.Releases(grain, isQuiet) == true;
+    }
+
+    /// <returns>The ruling, and for <see cref="RulingKind.Wait"/> what to wait for.</returns>
+    public (Ruling Ruling, Task? Changed) Decide(in CallFacts call, StrongActivation activation)
+    {
+        lock (engine.Gate)
         {
-            _departing++;
-            return _departure ??= departure;
+            var before = Admission.Departure?.Version;
+            var ruling = Admission.Decide(
+                engine.Machine, engine.Now, call, new(activation.Lease?.Held.Holder, activation.Running, activation.WaitsForOthers));
+            if (Admission.Departure?.Version != before) Wake();
+            if (ruling.Kind != RulingKind.Wait) return (ruling, null);
+
+            _changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return (ruling, Task.WhenAny(_changed.Task, engine.Held[id].Changed));
         }
     }
 
-    public void EndDeparture()
+    /// <summary>Has the calls that wait ask again. Under the engine's lock.</summary>
+    public void Wake()
     {
-        lock (_gate)
-        {
-            if (--_departing > 0) return;
-            _departure!.End();
-            _departure = null;
-        }
+        _changed?.SetResult();
+        _changed = null;
     }
-
-    /// <summary>Adds the grains that are still active to a list.</summary>
-    /// <returns>Whether nothing of the group is left to wait for.</returns>
-    public bool IsEmpty(List<StrongActivation> active)
-    {
-        lock (_gate)
-        {
-            active.AddRange(_active);
-            return _active.Count == 0 && _ticks == 0;
-        }
-    }
-}
-
-/// <summary>
-/// One attempt to move a group, or all groups of a stopping silo, from the first deactivation until the handover has ended. Thread-safe.
-/// </summary>
-/// <param name="since">When it began, in ticks of UTC.</param>
-internal sealed class Departure(long since)
-{
-    private readonly Lock _gate = new();
-    private readonly HashSet<GrainId> _wanted = [];
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _admitted;
-    private bool _isSealed;
-    private volatile bool _isOver;
-    private volatile HashSet<GrainId>? _openExcept;
-
-    public long Since => since;
-
-    public bool IsOver => _isOver;
-
-    /// <summary>Whether leaving grains are stuck (<see cref="Open"/>).</summary>
-    public bool IsOpen => _openExcept is not null;
-
-    /// <summary>How many grains were activated since it began.</summary>
-    public long Admitted => Interlocked.Read(ref _admitted);
-
-    /// <summary>Completes when another grain is wanted, or the departure opens or is over.</summary>
-    public Task Changed => Volatile.Read(ref _changed).Task;
-
-    /// <summary>Whether a call is served before the group leaves, because the departure may be waiting for it.</summary>
-    public bool Serves(ArrivedCall call) =>
-        TransactionCalls.IsOfProtocol(call.Request) || WorkAge.BeganBefore(call.Request, since)
-        || (call.KeepsOthersBusy && (_openExcept?.Contains(call.Context.TargetId) == false || IsWanted(call.Context.TargetId)));
-
-    /// <summary>Serves later calls that keep others busy (<see cref="StuckGrains"/>).</summary>
-    /// <param name="except">The grains whose calls still wait. It is not changed afterwards.</param>
-    public void Open(HashSet<GrainId> except)
-    {
-        _openExcept = except;
-        Pulse();
-    }
-
-    public void Close() => _openExcept = null;
-
-    /// <summary>Lets a grain be activated once more, for work that began earlier. Has no effect once it is sealed.</summary>
-    public void Want(GrainId grain)
-    {
-        lock (_gate)
-            if (!_isSealed && _wanted.Add(grain)) Pulse();
-    }
-
-    public bool IsWanted(GrainId grain)
-    {
-        lock (_gate) return _wanted.Contains(grain);
-    }
-
-    /// <summary>Whether a grain may be activated.</summary>
-    public bool TryAdmit(GrainId grain)
-    {
-        lock (_gate) return _wanted.Contains(grain) && Interlocked.Increment(ref _admitted) > 0;
-    }
-
-    /// <summary>Earlier work has reached a grain, which may now deactivate again.</summary>
-    public void OnServed(GrainId grain)
-    {
-        lock (_gate) _wanted.Remove(grain);
-    }
-
-    /// <summary>From now on no grain is activated here.</summary>
-    /// <param name="admitted">Seals it only if <see cref="Admitted"/> is still that; null for in any case.</param>
-    public bool TrySeal(long? admitted)
-    {
-        lock (_gate)
-        {
-            if (admitted is not null && admitted != _admitted) return false;
-            _wanted.Clear();
-            return _isSealed = true;
-        }
-    }
-
-    public void End()
-    {
-        _isOver = true;
-        Pulse();
-    }
-
-    private void Pulse() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 }

@@ -10,14 +10,19 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, ILogger logger)
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
+    /// <summary>A stopping silo with more active grains moves a few groups at a time, or all its callers would wait for the last.</summary>
+    private const int ManyGrains = 4_000;
+
+    /// <summary>The group's callers wait meanwhile, for a move that need not happen now.</summary>
+    private static readonly TimeSpan OptionalPatience = TimeSpan.FromSeconds(5);
 
     private static readonly DeactivationReason Moving = new(
         DeactivationReasonCode.RuntimeRequested, "its strong state is being handed over to another silo");
 
-    private static readonly DeactivationReason Stopping = new(DeactivationReasonCode.ShuttingDown, "this silo is stopping");
-
-    private int _forwarded;
+    /// <summary>A group has one departure at a time.</summary>
+    private readonly SemaphoreSlim[] _turns = [.. groups.Select(_ => new SemaphoreSlim(1))];
+    private int _underWay;
+    private int _unsavedAtStop;
 
     /// <summary>Hands a group over, and completes once the hold has ended that way.</summary>
     /// <exception cref="ConflictException">The group stays.</exception>
@@ -26,93 +31,90 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
     {
         // A silo that has just joined is not known until the arbiter is read.
         if (!engine.MayHandOver(held.Group, to)) await engine.Locator.RefreshAsync().ConfigureAwait(false);
-        if (!engine.MayHandOver(held.Group, to)) throw Impossible(held.Group, to);
-        var group = groups[held.Group.Value];
-        var departure = group.BeginDeparture(new(engine.Clock.GetUtcNow().UtcTicks));
+        var turn = _turns[held.Group.Value].WaitAsync(held.OwnershipLost);
+        await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (turn.IsCanceled) throw new ConflictException($"group {held.Group} has just left silo {engine.Silo}: ask its new owner.");
+        await MoveAsync(held, to, Moving, isOptional: false).ConfigureAwait(false);
+    }
+
+    /// <summary>Gives a group to the silo of this site that should have it, unless that would cut work off. Never throws.</summary>
+    public Task RebalanceAsync(GroupId group) => TryMoveAsync(group, [engine.Site], Moving);
+
+    /// <summary>Deactivates the grains of all groups for good, also of those that this silo is given later.</summary>
+    /// <returns>How many could not save.</returns>
+    public async Task<int> DeactivateAllAsync(TimeSpan patience, CancellationToken cancellationToken)
+    {
+        await Parallel.ForEachAsync(groups, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (group, _) =>
+        {
+            if (groups.Sum(each => each.Admission.Busy) > ManyGrains && !cancellationToken.IsCancellationRequested)
+                await TryMoveAsync(group.Id, [engine.Site, .. engine.Options.Sites], Deactivations.Stopping)
+                    .WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }).ConfigureAwait(false);
+
+        await Task.WhenAll(_turns.Select(turn => turn.WaitAsync(cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var grains = new Deactivations(engine, groups, patience, isOptional: false);
+        await grains.RunAsync(Deactivations.Stopping, () => Deactivations.AtOnce, cancellationToken).ConfigureAwait(false);
+        Report(grains, patience);
+        return grains.Unsaved.Count + _unsavedAtStop;
+    }
+
+    private async Task TryMoveAsync(GroupId group, SiteId[] sites, DeactivationReason reason)
+    {
+        if (engine.FindHeld(group) is not { } held || Array.Find(sites, site => engine.MayHandOver(group, site)) is not { IsNone: false } to
+            || !await _turns[group.Value].WaitAsync(0).ConfigureAwait(false))
+            return;
+
         try
         {
-            await DeactivateAsync([group], departure, Moving, engine.Options.DeactivationTimeout, held.OwnershipLost).ConfigureAwait(false);
+            await MoveAsync(held, to, reason, isOptional: true).ConfigureAwait(false);
+        }
+        catch (ActiveActiveException error)
+        {
+            engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
+            LogNotRebalanced(logger, group, error.Message);
+        }
+    }
+
+    /// <summary>Takes the group's turn from its caller, and gives it back.</summary>
+    private async Task MoveAsync(HeldGroup held, SiteId to, DeactivationReason reason, bool isOptional)
+    {
+        Deactivations? grains = null;
+        Interlocked.Increment(ref _underWay);
+        try
+        {
+            if (!engine.MayHandOver(held.Group, to)) throw Impossible(held.Group, to);
+            var patience = isOptional ? OptionalPatience : engine.Options.DeactivationTimeout;
+            grains = new(engine, [groups[held.Group.Value]], patience, isOptional);
+            if (!await grains.RunAsync(reason, () => 16 + (Deactivations.AtOnce / _underWay), held.OwnershipLost).ConfigureAwait(false))
+                throw new ConflictException("a grain of it is still at work.");
+
+            Report(grains, patience);
+            if (reason.ReasonCode == DeactivationReasonCode.ShuttingDown) Interlocked.Add(ref _unsavedAtStop, grains.Unsaved.Count);
             if (!engine.HandOver(held.Group, to)) throw Impossible(held.Group, to);
             await WhenClosedAsync(held, to).ConfigureAwait(false);
         }
         finally
         {
-            group.EndDeparture();
-            // The relays make way for the grains again.
-            if (!held.IsClosed) engine.Step(_ => engine.Locator.TellArrival(held.Group));
+            grains?.End();
+            Interlocked.Decrement(ref _underWay);
+            _turns[held.Group.Value].Release();
         }
 
         if (held.Reason != CloseReason.HandedOver)
             throw new OutcomeUnknownException($"the hold of group {held.Group} ended during the handover: {held.Reason}.");
     }
 
-    /// <summary>Gives a group to the silo of this site that should have it, unless it is leaving already. Never throws.</summary>
-    public async Task RebalanceAsync(GroupId group)
+    private void Report(Deactivations grains, TimeSpan patience)
     {
-        if (groups[group.Value].Departure is not null || engine.FindHeld(group) is not { } held) return;
-        try
-        {
-            await HandOverAsync(held, engine.Site).ConfigureAwait(false);
-        }
-        catch (ActiveActiveException error)
-        {
-            LogNotRebalanced(logger, group, error.Message);
-        }
-    }
-
-    /// <summary>Deactivates the grains of all groups for good, also of those that this silo is given later.</summary>
-    public Task DeactivateAllAsync(CancellationToken cancellationToken)
-    {
-        var limit = TimeSpan.FromTicks(Math.Min(engine.Options.DeactivationTimeout.Ticks, engine.Options.HandOverTimeout.Ticks));
-        // One for all: they leave together, so each stays open for as long as another's grains may call it.
-        var departure = new Departure(engine.Clock.GetUtcNow().UtcTicks);
-        foreach (var group in groups) group.BeginDeparture(departure);
-        return DeactivateAsync(groups, departure, Stopping, limit, cancellationToken);
-    }
-
-    /// <summary>Counts a call of another site in (1) and out (-1).</summary>
-    public void OnForwarded(int change) => Interlocked.Add(ref _forwarded, change);
-
-    /// <summary>Lets the other site's calls hear that their groups have left, before Orleans stops under them.</summary>
-    public async Task WhenAnsweredAsync(CancellationToken cancellationToken)
-    {
-        var began = engine.Clock.GetTimestamp();
-        while (Volatile.Read(ref _forwarded) > 0 && engine.Clock.GetElapsedTime(began) < engine.Options.ServingWait)
-            await Task.Delay(LookEvery, engine.Clock, cancellationToken).ConfigureAwait(false);
+        if (grains.Unsaved is not [var first, ..]) return;
+        engine.Metrics.Dropped(StrongMetrics.Deactivation, grains.Unsaved.Count);
+        LogNotDeactivated(logger, grains.Unsaved.Count, patience, first);
     }
 
     private ConflictException Impossible(GroupId group, SiteId to) => new(engine.IsFar(to)
         ? $"site {to} is a far site, which owns strong state only after 'operator far promote'."
         : $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo "
             + "is known there.");
-
-    private async Task DeactivateAsync(
-        IReadOnlyList<GroupActivations> leaving, Departure departure, DeactivationReason reason, TimeSpan limit, CancellationToken stop)
-    {
-        var (began, active, stuck) = (engine.Clock.GetTimestamp(), new List<StrongActivation>(), new StuckGrains(departure));
-        // Not disposed of: grains that are still deactivating have its token.
-        var late = new CancellationTokenSource();
-        while (engine.Clock.GetElapsedTime(began) is var took && !stop.IsCancellationRequested)
-        {
-            active.Clear();
-            var (admitted, isEmpty) = (departure.Admitted, true);
-            foreach (var group in leaving) isEmpty &= group.IsEmpty(active);
-            if (isEmpty && departure.TrySeal(admitted)) return;
-            if (took >= limit) break;
-            // What is let in needs time to leave again.
-            if (took < limit / 2) stuck.Look(active, took);
-            else stuck.Close();
-            // A grain that is never quiet gets the second half of the time to end its calls and save.
-            foreach (var activation in active) activation.Deactivate(reason, whenQuiet: took < limit / 2, late.Token);
-            await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);
-        }
-
-        departure.TrySeal(admitted: null);
-        foreach (var activation in active) activation.Context.Deactivate(reason, late.Token);
-        if (active is [var first, ..] && !stop.IsCancellationRequested)
-            LogNotDeactivated(logger, active.Count, limit, first.Context.GrainId);
-        late.CancelAsync().Ignore();
-    }
 
     private async Task WhenClosedAsync(HeldGroup held, SiteId to)
     {
@@ -136,8 +138,8 @@ internal sealed partial class GroupHandOvers(OwnershipEngine engine, IReadOnlyLi
     }
 
     [LoggerMessage(EventId = 30, Level = LogLevel.Warning,
-        Message = "{Count} grains did not deactivate within {Limit} (Strong:DeactivationTimeout), {Grain} among them; their "
-            + "state is handed over, and what they still write is refused")]
+        Message = "{Count} grains did not deactivate within {Limit} (Strong:DeactivationTimeout), or before their lease or their silo "
+            + "ended, {Grain} among them; what they still write is refused")]
     private static partial void LogNotDeactivated(ILogger logger, int count, TimeSpan limit, GrainId grain);
 
     [LoggerMessage(EventId = 31, Level = LogLevel.Information, Message = "group {Group} was not rebalanced: {Reason}")]

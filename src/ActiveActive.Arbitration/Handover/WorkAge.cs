@@ -8,7 +8,7 @@ namespace ActiveActive.Arbitration;
 /// When the work that a call belongs to began: a call of a strong grain, a transaction or a reminder's tick. A leaving group serves the
 /// work that began before its departure, and makes later work wait.
 /// </summary>
-/// <remarks>So a group waits only for groups whose departure began before its own, or for a busy grain (<see cref="StuckGrains"/>). Wall
+/// <remarks>So a group waits only for groups whose departure began before its own, or for a busy grain. Wall
 /// clocks are compared here, but no safety rests on it: a wrong one makes a handover take its whole time limit.</remarks>
 internal static class WorkAge
 {
@@ -29,7 +29,14 @@ internal static class WorkAge
 
     public static void Forget() => RequestContext.Remove(Key);
 
-    public static bool BeganBefore(IInvokable request, long time) =>
-        (RequestContext.Get(Key) is long began && began < time)
-        || (request is TransactionRequestBase { TransactionInfo: { } attempt } && attempt.Priority.Ticks < time);
+    /// <summary>Says that whatever made the calls that follow has ended without them.</summary>
+    public static void NoteOutlived()
+    {
+        if (IsNoted) RequestContext.Set(Key, long.MaxValue);
+    }
+
+    /// <summary>The age of the running call; null if nothing is known to wait for it.</summary>
+    public static long? Of(IInvokable request) => request is TransactionRequestBase { TransactionInfo: { } attempt }
+        ? Math.Min(attempt.Priority.Ticks, RequestContext.Get(Key) as long? ?? long.MaxValue)
+        : RequestContext.Get(Key) as long?;
 }

@@ -61,7 +61,8 @@ public static class StrongStateHostingExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStrongCallForwarder, SiteLinkCallForwarder>());
         services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state");
         builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>();
-        services.AddSingleton<StrongRedirects>();
+        services.AddSingleton<StrongRedirects>().AddSingleton<OneWayCalls>().AddSingleton<StatelessWorkers>();
+        services.AddSingleton<IConfigureGrainTypeComponents>(provider => provider.GetRequiredService<StatelessWorkers>());
         builder.AddIncomingGrainCallFilter<StrongIncomingFilter>().AddCallOutcomes();
         // During a handover a waiting call passes from the grain to a relay, perhaps back, and on to the next holder.
         builder.Configure<SiloMessagingOptions>(o => o.MaxForwardCount = Math.Max(o.MaxForwardCount, 8));

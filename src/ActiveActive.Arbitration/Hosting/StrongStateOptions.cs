@@ -111,8 +111,8 @@ public sealed class StrongStateOptions
     public TimeSpan HandOverTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How long a planned handover waits for the group's grains to end their calls and deactivate: 0 to 1 min, default 5 s. A stopping silo
-    /// waits no longer than <see cref="HandOverTimeout"/>.
+    /// How long a planned handover goes on while none of the group's grains deactivates: 0 to 1 min, default 5 s. Grains that keep writing
+    /// get up to three times as long. A stopping silo takes at most half of the host's shutdown timeout for it.
     /// </summary>
     /// <remarks>The group's other callers wait meanwhile. What a grain writes later is refused.</remarks>
     public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);

@@ -16,7 +16,7 @@ internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRunt
     private readonly HashSet<int> _busy = [];
 
     /// <summary>Each event is like a call of its own, which starts only under the lease (S14).</summary>
-    private bool MayGoOn => _activation is null or { IsReady: true, IsInDoubt: false, IsDistrusted: false, Group.Departure: null };
+    private bool MayGoOn => _activation is null or { IsReady: true, IsInDoubt: false, IsDistrusted: false, Group.IsLeaving: false };
 
     /// <inheritdoc/>
     public async Task<InboxAnswer> TakeAsync(int group, OutboxEvent[] events)

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+
 namespace ActiveActive.Arbitration;
 
 /// <summary>
@@ -16,6 +18,9 @@ internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext cont
     /// <summary>Whether a call may start at this instant.</summary>
     public bool IsValid => _held is { } held && engine.Serves(held);
 
+    /// <summary>Whether the hold has ended before the activation.</summary>
+    public bool WasLost { get; private set; }
+
     public HeldGroup Held => _held
         ?? throw new InvalidOperationException($"{context.GrainId} has no lease while it is constructed: ask in OnActivateAsync or later.");
 
@@ -32,9 +37,18 @@ internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext cont
     public static void Abandon(IGrainContext context, ActiveActiveException refusal)
     {
         IRefusalLog.Tell(context, refusal);
-        context.Deactivate(
-            new(DeactivationReasonCode.ApplicationRequested, StrongRefusals.RejectionFor(refusal), "it cannot be served here"),
-            CancellationToken.None);
+        var rejection = StrongRefusals.RejectionFor(refusal);
+        if (context.GetComponent<FailedActivations>() is { } failed && CallEffects.InvitesRetry(refusal))
+        {
+            failed.Add(context.GrainId, refusal);
+            rejection = null;
+        }
+        else if (rejection is ActiveActiveException told and (OwnerUnreachableException or ArbiterUnreachableException))
+        {
+            rejection = context.ActivationServices.GetRequiredService<StrongStateRuntime>().BeforeCall(context.GrainId, told);
+        }
+
+        context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, rejection, "it cannot be served here"), CancellationToken.None);
     }
 
     /// <summary>Waits a short while until it is valid; throws, known not applied, if it is not.</summary>
@@ -70,7 +84,7 @@ internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext cont
 
         cancellationToken.ThrowIfCancellationRequested();
         // The next call must find the new owner, not an activation that can only refuse.
-        _leaving = _held.OwnershipLost.UnsafeRegister(static lease => ((ActivationLease)lease!).Leave(), this);
+        _leaving = _held.OwnershipLost.UnsafeRegister(static lease => ((ActivationLease)lease!).OnLost(), this);
     }
 
     /// <inheritdoc/>
@@ -85,6 +99,13 @@ internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext cont
 
     /// <summary>Orleans brings a migrated grain's states along unread, and another owner may have written them since.</summary>
     public void OnRehydrate(IRehydrationContext rehydrationContext) => rehydrationContext.TryGetValue(MigratedKey, out _hasMigrated);
+
+    /// <summary>Nothing starts without the lease, so its grains need not all deactivate at once.</summary>
+    private void OnLost()
+    {
+        WasLost = true;
+        engine.Pacer.Post(Pacer.Deactivations, Leave);
+    }
 
     private void Leave() => context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost"));
 }

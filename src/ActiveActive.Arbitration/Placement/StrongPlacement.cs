@@ -30,7 +30,11 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
             if (services.GetService<ISiteIdentity>()?.Site == options.Value.FarSite) properties[FarReadsAttribute.GrainProperty] = "true";
         }
 
+        if (grainType == StrongStateRuntime.GroupGrain && grains.Options.Default == SharingMode.Strong)
+            properties[StrongGroups.CallTimeoutProperty] = $"{services.GetRequiredService<WaitingWork>().Patience:c}";
+
         if (grains.Of(grainClass).Activations != GrainActivations.Single) return;
+        if (grains.AwaitsOwner(grainClass)) properties[StrongGroups.AwaitsOwnerProperty] = "true";
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
         new ImmovableAttribute().Populate(services, grainClass, grainType, properties);
         if (!StrongGrainClass.KeepsTurns(grainClass)) properties[WellKnownGrainTypeProperties.Reentrant] = "true";

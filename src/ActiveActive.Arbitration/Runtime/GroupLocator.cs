@@ -8,23 +8,48 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class GroupLocator(OwnershipEngine engine)
 {
-    private readonly Dictionary<GroupId, NotOwnerException> _redirects = [];
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+
+    private readonly GroupAdmission[] _groups =
+        [.. Enumerable.Range(0, engine.Options.Groups).Select(group => new GroupAdmission(new(group), engine.Options.ServingWait))];
+
+    private readonly Task?[] _awaited = new Task?[engine.Options.Groups];
     private readonly Dictionary<GroupId, CancellationTokenSource> _arrivals = [];
     private TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasListed;
 
+    /// <summary>Whether every group has an owner that this silo can call, and none is leaving it.</summary>
+    public bool ReachesAll => Enumerable.Range(0, _groups.Length).All(group => Reachable(new(group)) is not null);
+
+    /// <summary>Use it under the engine's lock.</summary>
+    public GroupAdmission AdmissionOf(GroupId group) => _groups[group.Value];
+
     /// <summary>Where a call for a group should go, redirects that came in since included.</summary>
     public GroupLocation Locate(GroupId group)
     {
+        // The arbiter may have more groups than the settings say.
         lock (engine.Gate)
+            return group.Value < _groups.Length ? AdmissionOf(group).Locate(engine.Machine, engine.Now) : engine.Machine.Locate(group, engine.Now);
+    }
+
+    /// <summary>A group's <see cref="GroupAdmission.Destination"/>, unless the link to it is down.</summary>
+    public SiteId? Reachable(GroupId group)
+    {
+        SiteId? found;
+        lock (engine.Gate) found = AdmissionOf(group).Destination(engine.Machine, engine.Now);
+        return found is { } site && (site == engine.Site || engine.Stores.IsConnected(site)) ? found : null;
+    }
+
+    /// <summary>Completes when a group is reachable, or after a second. Its callers share the wait, so thousands cost no more.</summary>
+    public Task WatchAsync(GroupId group)
+    {
+        lock (_awaited) return _awaited[group.Value] is { IsCompleted: false } running ? running : _awaited[group.Value] = LookAsync();
+
+        async Task LookAsync()
         {
-            var location = engine.Machine.Locate(group, engine.Now);
-            if (location.Whereabouts == GroupWhereabouts.Here || !_redirects.TryGetValue(group, out var redirect)) return location;
-            if (redirect.Epoch > location.Epoch.Value)
-                return new(GroupWhereabouts.Elsewhere, new SiloIncarnation(redirect.OwnerSite, redirect.OwnerSilo, string.Empty),
-                    new Epoch(redirect.Epoch));
-            _redirects.Remove(group); // the arbiter has caught up with it
-            return location;
+            var until = engine.Now + TimeSpan.FromSeconds(1);
+            do await Task.Delay(LookEvery, engine.Clock).ConfigureAwait(false);
+            while (Reachable(group) is null && engine.Now < until);
         }
     }
 
@@ -32,9 +57,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     public void Learn(NotOwnerException redirect)
     {
         if (redirect.Group.Value >= engine.Options.Groups) return;
-        lock (engine.Gate)
-            if (!_redirects.TryGetValue(redirect.Group, out var known) || known.Epoch < redirect.Epoch)
-                _redirects[redirect.Group] = redirect;
+        lock (engine.Gate) AdmissionOf(redirect.Group).Learn(redirect.OwnerSite, redirect.OwnerSilo, new(redirect.Epoch));
     }
 
     /// <summary>
@@ -66,7 +89,8 @@ internal sealed class GroupLocator(OwnershipEngine engine)
         Interlocked.Exchange(ref _listed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
     }
 
-    private async Task ListAsync()
+    /// <summary>Waits for the end of the next listing.</summary>
+    public async Task ListAsync()
     {
         var listed = Volatile.Read(ref _listed).Task;
         engine.OnHint();
@@ -110,18 +134,6 @@ internal sealed class GroupLocator(OwnershipEngine engine)
         if (_arrivals.Remove(group, out var arrival)) engine.AfterStep(() => _ = arrival.CancelAsync());
     }
 
-    /// <summary>
-    /// The response to a call that reached a <see cref="StrongRelay"/>. If this silo now holds the group, it redirects back here: the grain
-    /// replaces the relay.
-    /// </summary>
-    public async Task<ActiveActiveException> RedirectAsync(GroupId group)
-    {
-        // Another silo may have said that the group is here before the arbiter's listing does.
-        if (await LocateAsync(group) is { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } holder }
-            && (holder.Site, holder.Silo) == (engine.Site, engine.Silo)) await ListAsync();
-        return Redirect(group);
-    }
-
     /// <summary>Where a call that is not served now should be sent again: to this silo too, as long as it holds the group.</summary>
     public ActiveActiveException Redirect(GroupId group)
     {
@@ -132,9 +144,11 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     }
 
     /// <summary>Why a group is not served here, as the failure its caller gets; known not applied.</summary>
-    public ActiveActiveException Refusal(GroupId group)
+    public ActiveActiveException Refusal(GroupId group) => Refusal(group, Locate(group));
+
+    /// <inheritdoc cref="Refusal(GroupId)"/>
+    public ActiveActiveException Refusal(GroupId group, GroupLocation location)
     {
-        var location = Locate(group);
         return location.Whereabouts switch
         {
             GroupWhereabouts.Elsewhere => new NotOwnerException(group, location.Holder!.Site, location.Holder.Silo, location.Epoch.Value),

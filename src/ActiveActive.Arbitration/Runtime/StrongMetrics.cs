@@ -8,6 +8,9 @@ internal sealed class StrongMetrics
 {
     public const string MeterName = "ActiveActive.Arbitration";
 
+    public const string Deactivation = "deactivation";
+    public const string OneWayCall = "one-way call";
+
     private static readonly InstrumentAdvice<double> Seconds = new()
     {
         HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
@@ -21,6 +24,7 @@ internal sealed class StrongMetrics
     private readonly Counter<long> _arbiterFailures;
     private readonly RareEvents _lateRenewals;
     private readonly RareEvents _bugs;
+    private readonly RareEvents _dropped;
     private readonly Counter<long> _reminders;
     private readonly Counter<long> _copies;
     private readonly Counter<long> _lookups;
@@ -53,6 +57,10 @@ internal sealed class StrongMetrics
         _bugs = new RareEvents(
             Meter, "activeactive.strong.machine_failures", null, "Restarts of the ownership state machine caused by a bug.");
         _bugs.Expect();
+        _dropped = new RareEvents(
+            Meter, "activeactive.strong.dropped", null, "Work that may be lost without any caller hearing of it, by kind.");
+        Dropped(Deactivation, 0);
+        Dropped(OneWayCall, 0);
         _reminders = Meter.CreateCounter<long>("activeactive.strong.reminders", description: "Reminders that were due and called.");
         _copies = Meter.CreateCounter<long>(
             "activeactive.strong.copies", "{group}", "Copies begun for a returning store: full, or of the changes that it missed.");
@@ -95,6 +103,8 @@ internal sealed class StrongMetrics
     public void ArbiterFailed(string kind) => _arbiterFailures.Add(1, new KeyValuePair<string, object?>("kind", kind));
 
     public void RenewedLate() => _lateRenewals.Add(1);
+
+    public void Dropped(string kind, long count) => _dropped.Add(count, new KeyValuePair<string, object?>("kind", kind));
 
     public void MachineFailed() => _bugs.Add(1);
 

@@ -18,15 +18,13 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
-    public static readonly GrainType GroupGrain = GrainType.Create("aa.strong-group");
+    public static readonly GrainType GroupGrain = GrainType.Create(StrongGroups.GrainType);
     private readonly IArbiter _arbiter;
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
-    private readonly StrongDiagnostics _diagnostics;
     private readonly SiteAdmission _admission;
     private readonly CancellationTokenSource _stopping = new();
     private Task? _loops;
-    private volatile Task? _leaving;
 
     public StrongStateRuntime(
         IServiceProvider services,
@@ -37,7 +35,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         ILocalSiloDetails silo,
         ILogger<StrongStateRuntime> logger)
     {
-        (_services, _logger, _diagnostics) = (services, logger, diagnostics);
+        (_services, _logger) = (services, logger);
         var site = Required<ISiteIdentity>(services, "services.AddSingleton<ISiteIdentity>(…)").Site;
         _arbiter = Required<IArbiter>(services, "services.AddSingleton<IArbiter>(…), e.g. an EtcdArbiter");
         var store = Required<IStrongStore>(services, "UseStrongState(…).AddRedisStrongStore(…) or services.AddSingleton<IStrongStore>(…)");
@@ -60,9 +58,10 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         };
         if (options.Value.Sites.Count > 1)
             Engine.Format.LinkBytes = Required<IOptions<SiteLinkOptions>>(services, "services.AddSiteLink(…)").Value.MaxPayloadBytes;
-        GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), time))];
+        GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), Engine))];
         Activations = groups.ToFrozenDictionary(group => group.Id);
         HandOvers = new(Engine, groups, logger);
+        Stop = new(Engine, HandOvers, services, logger);
         _admission = new(Engine, _arbiter, logger);
     }
 
@@ -71,6 +70,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public IReadOnlyDictionary<GroupId, GroupActivations> Activations { get; }
 
     public GroupHandOvers HandOvers { get; }
+
+    public GracefulStop Stop { get; }
 
     /// <inheritdoc/>
     public SiteId Site => Engine.Site;
@@ -93,9 +94,18 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public bool IsStrong(GrainId grain) =>
         _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type) && type.HasStrongState();
 
+    /// <summary>The refusal of a call that has not begun, marked if its caller should wait for the next owner.</summary>
+    public ActiveActiveException BeforeCall(GrainId grain, ActiveActiveException refusal) =>
+        refusal is OwnerUnreachableException or ArbiterUnreachableException
+        && _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type)
+        && type.Properties.ContainsKey(StrongGroups.AwaitsOwnerProperty)
+        && Engine.Locator.Locate(GroupOf(grain)).Whereabouts != GroupWhereabouts.NotCreated
+            ? refusal.Awaiting(grain)
+            : refusal;
+
     /// <summary>A redirect to the other site, if this silo is stopping and a grain's group is there by now; else null.</summary>
     public NotOwnerException? FindLeft(GrainId grain) =>
-        _leaving is not null && IsStrong(grain) && Engine.Locator.Redirect(GroupOf(grain)) is NotOwnerException owner
+        Stop.HasBegun && IsStrong(grain) && Engine.Locator.Redirect(GroupOf(grain)) is NotOwnerException owner
         && owner.OwnerSite != Site
             ? owner.BeforeCall() : null;
 
@@ -105,7 +115,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         if (_loops is null || cancellationToken.IsCancellationRequested) return;
         // A silo that has just joined is not known until the arbiter is read.
         if (!HasOtherSilos()) await Engine.Locator.RefreshAsync().ConfigureAwait(false);
-        if (HasOtherSilos()) await (_leaving ??= LeaveAsync(cancellationToken)).ConfigureAwait(false);
+        if (HasOtherSilos()) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
 
         bool HasOtherSilos()
         {
@@ -124,6 +134,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
             $"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices + (Engine.Stores.Each.Length > 1 ? 1 : 0),
             stop => Task.WhenAll(Engine.Stores.Each.Select(store => CheckStoreAsync(store, stop))));
         observer.Subscribe(nameof(StrongStateRuntime), ServiceLifecycleStage.Active, StartAsync, StopAsync);
+        observer.Subscribe(nameof(GracefulStop), UnfinishedWork.AfterGrains, _ => Task.CompletedTask, Stop.EndAsync);
     }
 
     /// <inheritdoc/>
@@ -163,7 +174,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (!cancellationToken.IsCancellationRequested) await (_leaving ??= LeaveAsync(cancellationToken)).ConfigureAwait(false);
+        if (!cancellationToken.IsCancellationRequested) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         if (_loops is not null) await _loops.ConfigureAwait(false);
         Engine.Stop();
@@ -182,34 +193,6 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         catch (Exception error) when (error is ActiveActiveException or OperationCanceledException)
         {
             LogStoreAway(_logger, error.Message);
-        }
-    }
-
-    /// <summary>Hands the groups over; whatever is left when the time is up is taken over by others after the lease.</summary>
-    private async Task LeaveAsync(CancellationToken cancellationToken)
-    {
-        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        void OnChange(StrongEvent change)
-        {
-            if (change is StrongEvent.IncarnationEnded) ended.TrySetResult();
-        }
-
-        _diagnostics.Changed += OnChange;
-        try
-        {
-            await HandOvers.DeactivateAllAsync(cancellationToken).ConfigureAwait(false);
-            Engine.Leave();
-            if (!Engine.HasEnded)
-                await ended.Task.WaitAsync(Engine.Options.HandOverTimeout, Engine.Clock, cancellationToken).ConfigureAwait(false);
-            await HandOvers.WhenAnsweredAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception error) when (error is TimeoutException or OperationCanceledException)
-        {
-            LogNotHandedOver(_logger, Engine.Options.HandOverTimeout);
-        }
-        finally
-        {
-            _diagnostics.Changed -= OnChange;
         }
     }
 
@@ -249,10 +232,6 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning, Message = "the store of strong state could not be checked yet: {Reason}")]
     private static partial void LogStoreAway(ILogger logger, string reason);
-
-    [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
-        Message = "not every group was handed over within {Limit}; others take the rest over after the lease")]
-    private static partial void LogNotHandedOver(ILogger logger, TimeSpan limit);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and is restarting")]
     private static partial void LogLoopFailed(ILogger logger, Exception error, string what);

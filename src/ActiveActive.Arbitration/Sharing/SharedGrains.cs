@@ -31,6 +31,11 @@ internal sealed class SharedGrains(IOptions<SharingOptions> options, IOptions<Gr
     public GrainSharing? Of(GrainType type) =>
         _types.TryGetValue(type, out var known) ? known : Map.TryGetGrainClass(type, out var found) ? _types[type] = Of(found) : null;
 
+    /// <summary>Whether calls to a class wait for its next owner: ordinary Orleans code has no retries. Operators' calls do not wait.
+    /// </summary>
+    public bool AwaitsOwner(Type grainClass) => Of(grainClass) is { Activations: GrainActivations.Single, SharesStorage: true }
+        && (!GrainSharing.IsOfRuntime(grainClass) || (Options.Default == SharingMode.Strong && grainClass != typeof(GroupOutboxGrain)));
+
     /// <summary>Whether strong state stands in for a state's provider, unless that is kept. Libraries also make up ids.</summary>
     public bool Shares(GrainId grain, string state) =>
         Of(grain.Type)?.Shares(state) ?? (Options.Default == SharingMode.Strong && !grain.IsSystemTarget());

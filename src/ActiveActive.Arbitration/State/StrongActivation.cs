@@ -16,6 +16,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     private IStrongFacet[] _facets = [];
     private volatile bool _isLookedAt;
     private volatile bool _isLocked;
+    private volatile bool _isEnding;
     private bool _isProbed;
     private int _calling;
 
@@ -66,6 +67,15 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
 
     /// <summary>See <see cref="DistrustMemory"/>.</summary>
     public bool IsDistrusted { get; private set; }
+
+    /// <summary>Whether it has left its group. Under the engine's lock.</summary>
+    public bool IsGone { get; set; }
+
+    /// <summary>Whether it was asked to leave, and has to end its calls first. Any thread.</summary>
+    public bool StaysOn { get; private set; }
+
+    /// <summary>For a relay, why the grain has just failed to activate (<see cref="FailedActivations"/>).</summary>
+    public ActiveActiveException? Refusal { get; set; }
 
     private bool IsQuiet => Running == 0 && !IsWriting && !_isLocked;
 
@@ -120,24 +130,25 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
         foreach (var facet in _facets) await facet.ReadyAsync();
     }
 
-    /// <summary>Deactivates it for a handover. Any thread; to be repeated until it is gone.</summary>
+    /// <summary>Deactivates it for a handover, if the departure releases it. Any thread; to be repeated until it is gone.</summary>
     /// <param name="reason">What the grain is told.</param>
-    /// <param name="whenQuiet">Whether to leave it as it is while it has calls or locks.</param>
+    /// <param name="pacer">The silo's.</param>
     /// <param name="late">Cancelled when the group is handed over without it.</param>
-    public void Deactivate(DeactivationReason reason, bool whenQuiet, CancellationToken late)
+    public void AskToLeave(DeactivationReason reason, Pacer pacer, CancellationToken late)
     {
-        if (_isLookedAt) return;
+        if (_isLookedAt || (_isEnding && !Array.Exists(_facets, static facet => facet.ParticipantIfAny is not null))) return;
         _isLookedAt = true;
+
         // On its scheduler, so that no call begins between the look and the deactivation.
-        context.Scheduler.QueueAction(() =>
+        pacer.Post(Pacer.Deactivations, () => context.Scheduler.QueueAction(() =>
         {
-            _isLookedAt = false;
-            if (group.Departure is not { } departure) return;
             foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
             _isLocked = Array.Exists(_facets, static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
-            if (!HasStarted) Probe();
-            else if ((IsQuiet || !whenQuiet) && !departure.IsWanted(context.GrainId)) context.Deactivate(reason, late);
-        });
+            _isEnding |= HasStarted && group.Releases(context.GrainId, IsQuiet);
+            (StaysOn, _isLookedAt) = (!_isEnding || Running > 0, false);
+            if (_isEnding) context.Deactivate(reason, late);
+            else if (!HasStarted) Probe();
+        }));
     }
 
     /// <summary>

@@ -24,16 +24,19 @@ internal sealed class StrongGrainActivator(
     private readonly Lazy<GrainConstructorArgumentFactory?> _otherStates = new(
         () => StrongGrainClass.HasReplicatedState(grainClass) ? new GrainConstructorArgumentFactory(services, grainClass) : null);
 
+    public FailedActivations? Failed { get; } = FailedActivations.For(grainClass, runtime.Engine.Clock);
+
     /// <inheritdoc/>
     public object CreateInstance(IGrainContext context)
     {
         var group = runtime.Activations[runtime.GroupOf(context.GrainId)];
-        var activation = new StrongActivation(context, group);
+        var activation = new StrongActivation(context, group) { Refusal = Failed?.Take(context.GrainId) };
         context.SetComponent(activation);
-        if (runtime.Engine.Locator.ArrivalUnless(group.Id, () => group.TryAdd(activation)) is not { } here) return CreateGrain(activation);
+        if (runtime.Engine.Locator.ArrivalUnless(group.Id, () => activation.Refusal is null && group.TryAdd(activation)) is not { } here)
+            return CreateGrain(activation);
         activation.IsRelay = true;
         if (takesTurns) _interleave.Value(context);
-        context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, new Leaving(context, here));
+        context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, new Leaving(context, runtime.Engine.Pacer, here));
         // Its shared states are blank, and a grain that it migrates into must not take them for read.
         if (_otherStates.Value?.CreateArguments(context) is not null && _sharesStorage)
             context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(runtime.Engine, context, group.Id));
@@ -76,15 +79,13 @@ internal sealed class StrongGrainActivator(
     }
 
     /// <summary>Makes way for the grain when its group comes to this cluster.</summary>
-    private sealed class Leaving(IGrainContext context, CancellationToken here) : ILifecycleObserver
+    private sealed class Leaving(IGrainContext context, Pacer pacer, CancellationToken here) : ILifecycleObserver
     {
         private CancellationTokenRegistration _registration;
 
         public Task OnStart(CancellationToken cancellationToken = default)
         {
-            _registration = here.UnsafeRegister(
-                static state => ((IGrainContext)state!).Deactivate(
-                    new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "this cluster owns its strong state")), context);
+            _registration = here.UnsafeRegister(static leaving => ((Leaving)leaving!).MakeWay(), this);
             return Task.CompletedTask;
         }
 
@@ -93,6 +94,9 @@ internal sealed class StrongGrainActivator(
             _registration.Unregister();
             return Task.CompletedTask;
         }
+
+        private void MakeWay() => pacer.Post(Pacer.Deactivations, () =>
+            context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "this cluster owns its strong state")));
     }
 }
 
@@ -107,7 +111,9 @@ internal sealed class StrongGrainActivators(GrainClassMap classes, IServiceProvi
         // Resolved here and not in the constructor: the runtime depends on this class.
         services.GetRequiredService<StrongActivations>().Add(grainType);
         var isReentrant = properties.Properties.TryGetValue(WellKnownGrainTypeProperties.Reentrant, out var value) && bool.Parse(value);
-        shared.SetComponent<IGrainActivator>(
-            new StrongGrainActivator(grains, grainClass, !isReentrant, services.GetRequiredService<StrongStateRuntime>(), services));
+        var runtime = services.GetRequiredService<StrongStateRuntime>();
+        var activator = new StrongGrainActivator(grains, grainClass, !isReentrant, runtime, services);
+        shared.SetComponent<IGrainActivator>(activator);
+        if (activator.Failed is { } failed) shared.SetComponent(failed);
     }
 }

@@ -21,6 +21,9 @@ public static class HostProgram
     /// <summary>Exit code for a start that failed for an outside reason, such as an unresponsive database. A restart may work.</summary>
     public const int StartFailed = 1;
 
+    /// <summary>Exit code for a silo that has stopped on request with work unfinished. Its log says which.</summary>
+    internal const int WorkUnfinished = 3;
+
     /// <summary>Runs a host until it stops.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="help">Name, purpose and keys, for <c>--help</c>.</param>
@@ -55,14 +58,14 @@ public static class HostProgram
         {
             Check(args, sections);
             await run(args, process.Stopping);
-            return 0;
+            return process.ExitCode;
         }
         catch (Exception error) when (process.Stopping.IsCancellationRequested && (!process.HasStarted || IsCancellation(error)))
         {
             // Work in progress fails too, with meaningless errors; this line is for anyone who finds them in the log.
             process.Tell(process.HasStarted ? "asked to stop, but did not shut down cleanly in time."
                 : "stopped on request before it had finished starting.");
-            return 0;
+            return process.ExitCode;
         }
         catch (ConfigurationException error)
         {
@@ -175,7 +178,8 @@ public sealed record HostHelp(string Program, string Purpose, IReadOnlyList<Opti
         await writer.WriteLineAsync(
             "line (--Section:Key=value); later ones win. Durations: 500ms, 5s, 10m, 24h, 7d, or hours:minutes:seconds.");
         await writer.WriteLineAsync(
-            "Exit codes: 0 stopped on request, 1 cannot start, 2 invalid configuration; see stderr for the reason.\n");
+            "Exit codes: 0 stopped on request, 1 cannot start, 2 invalid configuration; see stderr for the reason.\n"
+            + "A silo that stops with work unfinished ends with 3; see its log.\n");
         var width = Keys.Max(k => k.Key.Length);
         foreach (var key in Keys)
             await writer.WriteLineAsync($"  {key.Key.PadRight(width)}  {key.Meaning}{(key.Default.Length > 0 ? $" [{key.Default}]" : "")}");

@@ -41,6 +41,9 @@ internal sealed class HostRun : IDisposable
     /// <summary>Whether the host started: later failures come from running or stopping, not from an interrupted start.</summary>
     public bool HasStarted { get; private set; }
 
+    /// <summary>That of a stop on request.</summary>
+    public int ExitCode { get; set; }
+
     /// <summary>
     /// Warns of sections that look like a misspelling of the host's. They may belong to another program in the same environment.
     /// </summary>

@@ -52,7 +52,7 @@ public sealed class SiloOptions
     /// Timeout of a grain call: 500 ms to 5 min. Keep it longer than detecting and recovering from a lost silo takes, or recoverable calls
     /// fail; and short enough to expose a stuck store.
     /// </summary>
-    [Description("timeout for a grain call")]
+    [Description("timeout for a grain call; 30 s with Sharing:Default=Strong")]
     public TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -62,8 +62,8 @@ public sealed class SiloOptions
     public int RememberedPlaces { get; set; } = 1_000_000;
 
     /// <summary>How long a graceful shutdown may take before the process ends anyway: 1 s to 5 min.</summary>
-    [Description("timeout for a graceful shutdown")]
-    public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    [Description("timeout for a graceful shutdown; 2 min with Sharing:Default=Strong")]
+    public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Fills in the defaults that can be derived.</summary>
     internal void FillIn()

@@ -133,6 +133,7 @@ public sealed record SiloSettings(
 
         memory?.FillIn(silo, store);
         silo.FillIn();
+        FillInTimeouts(configuration, sharing, silo, strong);
         var (site, address, url) = ValidateSilo(silo, problems);
         var needsDatabase = membership.ConnectionString.Length > 0 || (memory is null && !mayHaveMembers);
         MembershipOptionsValidator.Validate(membership, silo.ResponseTimeout, needsDatabase, problems);
@@ -169,6 +170,22 @@ public sealed record SiloSettings(
         var security = SiloSecurity.Read(settings, tls, problems);
         problems.ThrowIfAny();
         return settings with { Security = security };
+    }
+
+    /// <summary>An unchanged application has calls as long as Orleans allows, and all of its grains may save at a stop.</summary>
+    private static void FillInTimeouts(IConfiguration configuration, SharingOptions sharing, SiloOptions silo, StrongSection strong)
+    {
+        // Only part of the host's shutdown timeout: connections and the site link need time too.
+        if (!IsUnset("Silo:ShutdownTimeout")) strong.HandOverTimeout = silo.ShutdownTimeout / 2;
+        if (sharing.Default != SharingMode.Strong) return;
+        if (IsUnset("Silo:ResponseTimeout")) silo.ResponseTimeout = TimeSpan.FromSeconds(30);
+        if (IsUnset("Silo:ShutdownTimeout")) silo.ShutdownTimeout = TimeSpan.FromMinutes(2);
+
+        // The group's other callers wait meanwhile.
+        if (IsUnset("Strong:DeactivationTimeout"))
+            strong.DeactivationTimeout = TimeSpan.FromSeconds(Math.Clamp(silo.ResponseTimeout.TotalSeconds * 2 / 3, 5, 20));
+
+        bool IsUnset(string key) => string.IsNullOrWhiteSpace(configuration[key]);
     }
 
     private static (SiteId Site, IPAddress? Address, Uri? Url) ValidateSilo(SiloOptions silo, ConfigurationProblems problems)

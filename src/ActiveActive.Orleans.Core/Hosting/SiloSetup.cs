@@ -29,7 +29,7 @@ internal static class SiloSetup
         builder.WebHost.ConfigureKestrel(kestrel => SiloPages.Listen(kestrel, settings));
         services.Configure<HostOptions>(o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
         services.AddSingleton(time);
-        services.AddSingleton(settings);
+        services.AddSingleton(settings).AddSingleton<UnfinishedWork>();
         services.AddSingleton<ISiteIdentity>(new SiteIdentity(settings.Site));
         services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
         services.AddArbiter(settings.Arbiter, settings.Memory, settings.FarSite);

@@ -5,11 +5,13 @@ using ActiveActive.Silo.Import;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Prepares a silo before it joins its cluster, and logs when it has joined.</summary>
+/// <summary>Prepares a silo before it joins its cluster, and reports when it has joined and how it has stopped.</summary>
 internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider services, ILogger<SiloStart> logger)
     : IHostedLifecycleService
 {
+    private readonly HostRun? _run = HostRun.Current;
     private Task? _prepared;
+    private bool _isReported;
 
     /// <summary>Checks that the ports are free, and creates the membership tables. Runs once.</summary>
     /// <exception cref="Operations.ConfigurationException">
@@ -44,7 +46,18 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        if (services.GetService<UnfinishedWork>() is not { IsEmpty: false } work || Interlocked.Exchange(ref _isReported, true))
+            return Task.CompletedTask;
+
+        LogUnfinished(logger, settings.Silo.Name, work);
+
+        // A silo in memory shares its process with a test.
+        if (_run is not null) _run.ExitCode = HostProgram.WorkUnfinished;
+        else if (settings.Memory is null) Environment.ExitCode = HostProgram.WorkUnfinished;
+        return Task.CompletedTask;
+    }
 
     private async Task ApplyAsync(CancellationToken cancellationToken)
     {
@@ -63,6 +76,10 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
 
     [LoggerMessage(2, LogLevel.Warning, "Faults:Enabled is true: whoever has the key can cut this silo off. Not for production")]
     private static partial void LogFaultsEnabled(ILogger logger);
+
+    [LoggerMessage(3, LogLevel.Error,
+        "Silo {Silo} has stopped with work unfinished ({Work}). If time ran out, raise Silo:ShutdownTimeout or Strong:DeactivationTimeout")]
+    private static partial void LogUnfinished(ILogger logger, string silo, UnfinishedWork work);
 }
 
 /// <summary>Checks whether a port is free.</summary>

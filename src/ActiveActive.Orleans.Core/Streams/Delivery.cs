@@ -52,7 +52,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         (CallEffects.Current, System.Diagnostics.Activity.Current) = (null, null);
         while (HasWork && !stream.Activation.Lease!.Held.IsClosed)
         {
-            var mayCall = stream.Activation is { Lease.IsValid: true, Group.Departure: null };
+            var mayCall = stream.Activation is { Lease.IsValid: true, Group.IsLeaving: false };
             if ((mayCall ? await AttemptAsync() : FirstPause) is { } pause)
                 await Task.Delay(pause, stream.Time, stream.Stopping)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

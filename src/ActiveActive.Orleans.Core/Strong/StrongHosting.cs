@@ -34,8 +34,7 @@ internal static class StrongHosting
             options.MaxWaitingBytes = section.MaxWaitingBytes;
             options.MaxOutboxBytes = section.MaxOutboxBytes;
             options.ParkEventsAfter = section.ParkEventsAfter;
-            // Only part of the host's shutdown timeout: connections and the site link need time too.
-            options.HandOverTimeout = settings.Silo.ShutdownTimeout / 2;
+            options.HandOverTimeout = section.HandOverTimeout ?? options.HandOverTimeout;
         })
         .AddStrongStore(settings.Store);
     }
@@ -112,8 +111,8 @@ public sealed class StrongSection
     [Description("how long operation results are kept, so that a retry takes effect once")]
     public TimeSpan ResultRetention { get; set; } = TimeSpan.FromHours(24);
 
-    /// <summary>How long a planned handover waits for grains to end their calls and deactivate; 0 to 1 min.</summary>
-    [Description("how long a planned handover waits for grains to end their calls and deactivate")]
+    /// <summary>How long a planned handover goes on while no grain deactivates; 0 to 1 min.</summary>
+    [Description("how long a planned handover goes on while no grain deactivates; 20 s with Sharing:Default=Strong")]
     public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a grain that takes turns waits for a call back to itself before that is let in; 1 ms to 5 min.</summary>
@@ -131,6 +130,9 @@ public sealed class StrongSection
     /// <summary>How long a subscriber may keep failing on one event of the outbox before it is parked; 0 to 30 days.</summary>
     [Description("how long a subscriber may keep failing on one event of the outbox before it is parked")]
     public TimeSpan ParkEventsAfter { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Derived from <c>Silo:ShutdownTimeout</c>, if that is set.</summary>
+    internal TimeSpan? HandOverTimeout { get; set; }
 }
 
 /// <summary>Validates section <c>Strong</c>, which is ignored without an arbiter.</summary>

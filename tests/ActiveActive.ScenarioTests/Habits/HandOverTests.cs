@@ -109,7 +109,7 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         var later = owner.Grains.Script<Bare>(_key).AskAsync(async g =>
         {
             busy.SetResult();
-            await Until.TrueAsync("the handover to begin", () => group.Departure is not null);
+            await Until.TrueAsync("the handover to begin", () => group.IsLeaving);
             return await g.Other<Owned>().AskAsync(called => called.IncrementAsync());
         });
         await busy.WaitAsync();

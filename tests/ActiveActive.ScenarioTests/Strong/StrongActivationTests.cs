@@ -169,6 +169,6 @@ public sealed class StrongActivationTests
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
             targetMethod!.Name == "get_GrainId" ? _grain
-            : new StrongActivation((IGrainContext)this, new(StrongGroups.Of(_grain, 4), TimeProvider.System)) { IsRelay = true };
+            : new StrongActivation((IGrainContext)this, group: null!) { IsRelay = true };
     }
 }

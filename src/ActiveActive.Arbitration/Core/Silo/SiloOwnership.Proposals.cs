@@ -10,6 +10,7 @@ public sealed partial class SiloOwnership
 {
     private readonly Dictionary<GroupId, SiloIncarnation> _handOvers = [];
     private readonly Dictionary<GroupId, (Epoch Epoch, MonotonicTime At)> _claimableSince = [];
+    private readonly Dictionary<GroupId, MonotonicTime> _putOffUntil = [];
     private MonotonicTime _rebalancedAt = MonotonicTime.Never;
     private MonotonicTime _gaveAwayAt = MonotonicTime.Never;
     private MonotonicTime _leavingSince = MonotonicTime.Never;
@@ -43,6 +44,9 @@ public sealed partial class SiloOwnership
 
     /// <summary>Whether a silo other than this one is live, in any site.</summary>
     internal bool HasOtherSilos(MonotonicTime now) => _view.Sessions.Any(s => s.Key != _sessionKey && s.IsLive(now, _timings));
+
+    /// <summary>The host has not rebalanced a group. The others go first, and its callers get a rest.</summary>
+    internal void PutOffRebalancing(GroupId group, MonotonicTime now) => _putOffUntil[group] = now + (6 * _timings.RebalanceAfter);
 
     /// <summary>Planned handover of a group: stops serving, finishes operations in flight, then records the new holder.</summary>
     /// <param name="group">A group served here.</param>
@@ -110,7 +114,7 @@ public sealed partial class SiloOwnership
         {
             if (Candidate(group, _self.Site, now) is not { } first || Weight(group, first.Silo) >= Weight(group, _self.Silo)) continue;
             if (now - _view.Session(first.Site, first.Silo)!.FirstSeenAt < _timings.RebalanceAfter) continue;
-            if (TargetOf(group, _self.Site, now) is null) continue;
+            if (TargetOf(group, _self.Site, now) is null || now < _putOffUntil.GetValueOrDefault(group, now)) continue;
             if (AsksToRebalance) _output.Add(new RebalanceGroup(group));
             else HandOver(group, _self.Site, now);
             return;

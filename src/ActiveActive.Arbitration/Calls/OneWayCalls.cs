@@ -1,0 +1,138 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Serialization;
+using Orleans.Serialization.Invocation;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Keeps the one-way calls that cannot run now, in memory and in order, until their group can be reached. They have no deadline, and
+/// nobody else would send them again. Thread-safe.
+/// </summary>
+internal sealed partial class OneWayCalls(
+    StrongStateRuntime runtime, SiteLinkCalls link, Serializer<ForwardedCall> calls, IServiceProvider services, ILogger<OneWayCalls> logger)
+{
+    private const int AtOnce = 256;
+
+    private readonly Dictionary<GroupId, LinkedList<Kept>> _lines = [];
+    private int _count;
+    private long _lost;
+
+    public int Count => Volatile.Read(ref _count);
+
+    private OwnershipEngine Engine => runtime.Engine;
+
+    /// <summary>The application's outgoing filters have run at the caller. Resolved late, as all that makes references is.</summary>
+    private IGrainReferenceRuntime Orleans => field ??= services.GetRequiredService<OtherSiteCalls>().Unfiltered;
+
+    public bool Keeps(GroupId group)
+    {
+        lock (_lines) return _lines.ContainsKey(group);
+    }
+
+    /// <summary>Takes a call, with the running request context. Never throws.</summary>
+    public void Keep(GrainId grain, GrainInterfaceType interfaceType, IInvokable request, int resent)
+    {
+        try
+        {
+            // Orleans clears a request once it is answered, and these bytes also say how much memory it takes.
+            var (group, call) = (runtime.GroupOf(grain), new Kept(grain, link.Encode(grain, interfaceType, request)) { Resent = resent });
+            Engine.Waiting.Add(call.Payload.Length, "an owner");
+            Interlocked.Increment(ref _count);
+            lock (_lines)
+            {
+                if (!_lines.TryGetValue(group, out var line))
+                {
+                    _lines.Add(group, line = []);
+                    ThreadPool.UnsafeQueueUserWorkItem(_ => SendAllAsync(group, line).Ignore(), null);
+                }
+
+                line.AddLast(call);
+            }
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            OnLost(grain, error);
+        }
+    }
+
+    /// <summary>Takes the end of an attempt to pass a call to another site.</summary>
+    /// <returns>False if it has certainly not arrived, and another attempt may succeed.</returns>
+    public bool IsOver(GrainId grain, Exception? failure)
+    {
+        if (failure is null) return true;
+        if (failure is NotOwnerException redirect) Engine.Locator.Learn(redirect);
+        if (CallEffects.InvitesRetry(failure)) return false;
+        OnLost(grain, failure);
+        return true;
+    }
+
+    private async Task SendAllAsync(GroupId group, LinkedList<Kept> line)
+    {
+        while (!runtime.Stop.IsOver && Next(group, line) is [var first, ..] some)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds((1 << Math.Min(2 * first.Value.Resent, 10)) - 1), Engine.Clock).ConfigureAwait(false);
+            if (Engine.Locator.Reachable(group) is not { } site) await Engine.Locator.WatchAsync(group).ConfigureAwait(false);
+            else await Task.WhenAll(some.Select(call => SendAsync(call, site))).ConfigureAwait(false);
+        }
+    }
+
+    private List<LinkedListNode<Kept>> Next(GroupId group, LinkedList<Kept> line)
+    {
+        var some = new List<LinkedListNode<Kept>>();
+        lock (_lines)
+        {
+            for (var call = line.First; call is not null && some.Count < AtOnce; call = call.Next) some.Add(call);
+            if (some.Count == 0) _lines.Remove(group);
+        }
+
+        return some;
+    }
+
+    private async Task SendAsync(LinkedListNode<Kept> place, SiteId site)
+    {
+        var (call, failure) = (place.Value, default(Exception));
+        call.Resent++;
+        try
+        {
+            var answer = await Engine.Pacer.StartAsync(default, () => site == Engine.Site ? SendHere(call) : link.SendOneWayAsync(site, call.Payload))
+                .Unwrap().ConfigureAwait(false);
+            failure = answer.Exception;
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            failure = error;
+        }
+
+        if (!IsOver(call.Grain, failure)) return;
+        lock (_lines) place.List!.Remove(place);
+        Engine.Waiting.Remove(call.Payload.Length);
+        Interlocked.Decrement(ref _count);
+    }
+
+    private Task<Response> SendHere(Kept kept)
+    {
+        var call = calls.Deserialize(kept.Payload)!;
+        foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
+        RequestContext.Set(ArrivedCall.ResentKey, kept.Resent);
+        var (grain, request) = (services.GetRequiredService<IGrainFactory>().GetGrain(call.Target, call.Interface), (IRequest)call.Request);
+        Orleans.InvokeMethod((GrainReference)grain, request, request.Options);
+        return Task.FromResult(Response.Completed);
+    }
+
+    private void OnLost(GrainId grain, Exception error)
+    {
+        Engine.Metrics.Dropped(StrongMetrics.OneWayCall, 1);
+
+        // They come in bursts, and the metric has them all.
+        if (Interlocked.Increment(ref _lost) is var count && (count <= 100 || count % 1_000 == 0)) LogLost(logger, grain, count, error.Message);
+    }
+
+    private sealed record Kept(GrainId Grain, byte[] Payload)
+    {
+        public int Resent { get; set; }
+    }
+
+    [LoggerMessage(1, LogLevel.Error, "a one-way call to {Grain} may be lost ({Count} so far): {Reason}")]
+    private static partial void LogLost(ILogger logger, GrainId grain, long count, string reason);
+}

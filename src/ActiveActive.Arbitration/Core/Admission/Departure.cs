@@ -1,0 +1,151 @@
+namespace ActiveActive.Protocol.Ownership;
+
+/// <summary>
+/// One attempt to move a group, or all groups of a stopping silo, from the first deactivation until the handover has ended. It goes on
+/// while it makes progress. Pure; not thread-safe.
+/// </summary>
+/// <remarks>Who waits for whom cannot be seen from one silo. So it serves the work that began before it, and also later calls of other
+/// grains while a leaving grain waits long for an answer. A wrong guess costs some activations.</remarks>
+internal sealed class Departure
+{
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The call that a grain was wanted for may never come again.</summary>
+    private static readonly TimeSpan WantedFor = TimeSpan.FromMilliseconds(500);
+
+    private readonly IReadOnlyList<GroupAdmission> _groups;
+    private readonly TimeSpan _patience;
+    private readonly Dictionary<GrainId, (MonotonicTime At, bool IsForStuck)> _wanted = [];
+    private readonly HashSet<GrainId> _everStuck = [];
+    private HashSet<GrainId> _waiting = [];
+    private HashSet<GrainId> _stuck = [];
+    private HashSet<GrainId>? _openExcept;
+    private (int Remaining, int Busy) _least = (int.MaxValue, 0);
+    private long? _committed;
+    private MonotonicTime _advancedAt;
+    private MonotonicTime _wroteAt = MonotonicTime.Never;
+    private MonotonicTime _nextStuckLook;
+    private MonotonicTime? _sealedAt;
+    private bool _isFirm;
+
+    /// <summary>Begins. It needs an <see cref="End"/> unless the silo stops.</summary>
+    /// <param name="groups">None is leaving already. They leave together, since one's grains may call another's until the last.</param>
+    /// <param name="since">The present, in ticks of UTC.</param>
+    /// <param name="now">The present.</param>
+    /// <param name="patience">How long it goes on without progress.</param>
+    public Departure(IReadOnlyList<GroupAdmission> groups, long since, MonotonicTime now, TimeSpan patience)
+    {
+        (_groups, Since, _advancedAt, _nextStuckLook, _patience) = (groups, since, now, now + StuckAfter, patience);
+        foreach (var group in groups) group.Departure = this;
+    }
+
+    public long Since { get; }
+
+    /// <summary>Whether the groups stay rather than cut any work off.</summary>
+    public bool IsOptional { get; init; }
+
+    /// <summary>Whether leaving grains are stuck, so that later calls of other grains are served.</summary>
+    public bool IsOpen => _openExcept is not null;
+
+    /// <summary>Rises when a call that waits may get another ruling.</summary>
+    public long Version { get; private set; }
+
+    public bool IsWanted(GrainId grain) => _wanted.ContainsKey(grain);
+
+    /// <summary>A call has reached a relay. If it has to be served first, its grain may be activated once more.</summary>
+    public void Offer(in CallFacts call, MonotonicTime now)
+    {
+        if (_sealedAt is null && Needs(call) && _wanted.TryAdd(call.Grain, (now, !IsEarlier(call)))) Version++;
+    }
+
+    /// <summary>A call has reached its grain. If it has to be served first, the grain may deactivate after it.</summary>
+    public bool TryServe(in CallFacts call)
+    {
+        if (!Needs(call)) return false;
+        _wanted.Remove(call.Grain);
+        return true;
+    }
+
+    /// <summary>Whether a grain deactivates now. One that is never quiet gets half the patience to end its calls and save.</summary>
+    public bool Releases(GrainId grain, bool isQuiet) => (isQuiet || _isFirm) && !IsWanted(grain);
+
+    /// <summary>Lets time pass.</summary>
+    /// <param name="now">The present.</param>
+    /// <param name="remaining">How many of the grains that it began with are still active.</param>
+    /// <param name="committed">Changes with every write of its groups.</param>
+    /// <param name="waiting">The leaving grains that wait for others.</param>
+    public DepartureStep Look(MonotonicTime now, int remaining, long committed, IEnumerable<GrainId> waiting)
+    {
+        var busy = _groups.Sum(group => group.Busy);
+        if (busy == 0) return Seal(now, DepartureStep.Done);
+        if ((remaining, busy).CompareTo(_least) < 0) (_least, _advancedAt) = ((remaining, busy), now);
+        if (_committed is { } before && before != committed) _wroteAt = now;
+        _committed = committed;
+        if (_sealedAt is { } at) return now - at < _patience / 2 ? DepartureStep.GoOn : DepartureStep.CutOff;
+
+        var stalled = now - _advancedAt;
+        _isFirm = stalled >= _patience / 2;
+        if (_isFirm && IsOptional) return DepartureStep.Stay;
+
+        // A long call that keeps writing gets longer, but the groups' other callers cannot wait for ever.
+        if (stalled >= _patience && (now - _wroteAt >= _patience / 2 || stalled >= 3 * _patience))
+            // Grains that keep activating each other end once none is let in.
+            return Seal(now, remaining == 0 ? DepartureStep.GoOn : DepartureStep.CutOff);
+
+        foreach (var (grain, wanted) in _wanted)
+            if (now - wanted.At >= WantedFor) _wanted.Remove(grain);
+
+        // What is let in needs time to leave again.
+        FindStuck(now, _isFirm ? [] : waiting);
+        return DepartureStep.GoOn;
+    }
+
+    public void End()
+    {
+        foreach (var group in _groups) group.Departure = null;
+    }
+
+    private bool IsEarlier(in CallFacts call) => call.IsOfProtocol || call.WorkBegan < Since;
+
+    private bool Needs(in CallFacts call) => IsEarlier(call)
+        || (call.WorkBegan is not null && (_openExcept?.Contains(call.Grain) == false || _wanted.GetValueOrDefault(call.Grain).IsForStuck));
+
+    private DepartureStep Seal(MonotonicTime now, DepartureStep step)
+    {
+        _sealedAt ??= now;
+        _wanted.Clear();
+        return step;
+    }
+
+    /// <summary>Breaks the deadlock in which a leaving grain waits for another grain, whose call waits for the leaving group.</summary>
+    private void FindStuck(MonotonicTime now, IEnumerable<GrainId> waiting)
+    {
+        var hasNotHelped = _stuck.Overlaps(waiting);
+        if (!hasNotHelped) _openExcept = null;
+        if (now < _nextStuckLook) return;
+
+        var waited = _waiting;
+        (_waiting, _nextStuckLook) = ([.. waiting], now + StuckAfter);
+        _stuck = [.. _waiting.Where(waited.Contains)];
+        _everStuck.UnionWith(_stuck);
+
+        // Activated again, a grain that was stuck would get stuck again. So those come last.
+        _openExcept = _stuck.Count == 0 ? null : hasNotHelped ? _stuck : _everStuck;
+        if (IsOpen) Version++;
+    }
+}
+
+internal enum DepartureStep
+{
+    /// <summary>Deactivate the grains that it releases, and look again.</summary>
+    GoOn,
+
+    /// <summary>Nothing is left, and nothing is let in any more: hand over.</summary>
+    Done,
+
+    /// <summary>Hand over without the grains that are left.</summary>
+    CutOff,
+
+    /// <summary>End the departure; the groups stay.</summary>
+    Stay,
+}

@@ -1,0 +1,133 @@
+namespace ActiveActive.Protocol.Ownership;
+
+/// <summary>
+/// Decides for one group in one silo which grains are activated, and whether a call is served, waits, goes elsewhere or is refused (S12,
+/// S14). Pure: each decision is one look at the silo's <see cref="SiloOwnership"/>. Not thread-safe.
+/// </summary>
+/// <param name="group">The group.</param>
+/// <param name="servingWait">How long a call waits for a hold that is not served.</param>
+internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
+{
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+
+    private GroupLocation? _redirect;
+
+    /// <summary>Null unless the group is about to leave. Set by the departure.</summary>
+    public Departure? Departure { get; set; }
+
+    /// <summary>The grains that are active, and the reminders that are firing.</summary>
+    public int Busy { get; private set; }
+
+    /// <summary>Trusts a redirect until the arbiter's listing catches up.</summary>
+    public void Learn(SiteId site, string silo, Epoch epoch)
+    {
+        if (_redirect is null || epoch > _redirect.Epoch) _redirect = new(GroupWhereabouts.Elsewhere, new(site, silo, string.Empty), epoch);
+    }
+
+    /// <summary>Where the group is, by the listing and the redirects since.</summary>
+    public GroupLocation Locate(SiloOwnership silo, MonotonicTime now)
+    {
+        // A silo that has left reads the arbiter no more, but its last calls still have to go somewhere.
+        var listed = silo.HasEnded && silo.RecordOf(group) is { Holder: { } last } record && last != silo.Self
+            ? new(GroupWhereabouts.Elsewhere, last, record.Epoch)
+            : silo.Locate(group, now);
+        if (_redirect is not null && (listed.Whereabouts == GroupWhereabouts.Here || _redirect.Epoch <= listed.Epoch)) _redirect = null;
+        return _redirect ?? listed;
+    }
+
+    /// <summary>The site to which a call that has waited can be sent now; null if it would only be turned away.</summary>
+    public SiteId? Destination(SiloOwnership silo, MonotonicTime now) =>
+        Locate(silo, now) is var location && location.Whereabouts == GroupWhereabouts.Here && Departure is not null
+            ? null
+            : location.Holder?.Site;
+
+    /// <summary>Whether a grain is created here, which needs an <see cref="OnEnded"/>. If not, a relay takes its place.</summary>
+    public bool TryActivate(SiloOwnership silo, GrainId grain) => Begins(HolderIn(silo) is not null && Departure?.IsWanted(grain) != false);
+
+    /// <summary>Whether a reminder may fire. The group waits for <see cref="OnEnded"/>, or its next holder would fire it again.</summary>
+    public bool TryBeginTick() => Begins(Departure is null);
+
+    public void OnEnded() => Busy--;
+
+    public Ruling Decide(SiloOwnership silo, MonotonicTime now, in CallFacts call, in ActivationFacts activation)
+    {
+        if (HolderIn(silo) is not { } holder) return Elsewhere(silo, now, call, isRelay: activation.Holder is null);
+
+        var here = new GroupLocation(GroupWhereabouts.Here, silo.Self, holder.Epoch);
+        if (activation.Holder is null) return AtRelay(here, now, call);
+
+        // Another silo may have run the grain between two holds.
+        if (activation.Holder != holder) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
+        if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, here);
+        if (silo.Serves(group, now)) return Departure is { } departure ? During(departure, here, call, activation) : new(RulingKind.Serve);
+        if (now >= silo.LeaseDeadline) return Answer(call, RulingKind.Refuse, Locate(silo, now));
+        return call.Waited < servingWait ? new(RulingKind.Wait, Patience: servingWait - call.Waited) : Answer(call, RulingKind.Refuse, here);
+    }
+
+    private static Ruling Answer(in CallFacts call, RulingKind kind, GroupLocation location, ActivationFate fate = ActivationFate.Stays) =>
+        new(call.Caller == Caller.Nobody ? RulingKind.Keep : kind, location, fate);
+
+    /// <summary>Work that began before a departure is finished here. Later work goes to the new owner, if it can.</summary>
+    private static Ruling During(Departure departure, GroupLocation here, in CallFacts call, in ActivationFacts activation)
+    {
+        // Whatever made such a call has ended without it. A grain that drives itself would otherwise never leave.
+        var isUnawaited = call is { IsFromItself: true, IsOfProtocol: false } && activation.Running == 0;
+        if (!isUnawaited && departure.TryServe(call)) return new(RulingKind.Serve);
+
+        // A running call may be waiting for one that interleaves, as a long poll does for its event; or for the grain that calls.
+        var mayRelease = activation.Running > 0 && (call.AlwaysInterleaves || call.Caller == Caller.Nobody
+            || (departure.IsOpen && activation.WaitsForOthers && call.WorkBegan is not null));
+        return mayRelease || call.Caller == Caller.Client ? new(RulingKind.ServeAside) : Answer(call, RulingKind.Redirect, here);
+    }
+
+    private Ruling AtRelay(GroupLocation here, MonotonicTime now, in CallFacts call)
+    {
+        // What the departure waits for may be waiting for this call. A participant has no locks here, or it would not be a relay.
+        if (!call.IsToParticipant) Departure?.Offer(call, now);
+        if (Departure?.IsWanted(call.Grain) != false) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
+
+        // Answered before a gateway takes the silence for a lost call.
+        var left = call.Caller == Caller.Client ? LookAgain : (servingWait / 2) - call.Waited;
+        return left > TimeSpan.Zero && call.Caller != Caller.Nobody ? new(RulingKind.Wait, Patience: left) : Answer(call, RulingKind.Redirect, here);
+    }
+
+    private Ruling Elsewhere(SiloOwnership silo, MonotonicTime now, in CallFacts call, bool isRelay)
+    {
+        var (location, fate) = (Locate(silo, now), isRelay ? ActivationFate.Stays : ActivationFate.Ends);
+        var mayAsk = call.Listings == 0 && call.Caller != Caller.Nobody && !silo.HasEnded;
+        if (location.Holder is not { } owner)
+            // A silo that has just started takes calls before the arbiter's first answer.
+            return mayAsk && (location.Whereabouts != GroupWhereabouts.ArbiterSilent || silo.HeardAt == MonotonicTime.Never)
+                ? new(RulingKind.ReadArbiter, location, fate)
+                : Answer(call, RulingKind.Refuse, location, fate);
+
+        if (owner.Site != silo.Self.Site) return new(InOtherSite(call, location.Epoch, mayAsk: !silo.HasEnded), location, fate);
+        if (owner.Silo != silo.Self.Silo) return Answer(call, RulingKind.Redirect, location, isRelay ? ActivationFate.Migrates : fate);
+
+        // Another silo has said that the group is here before the arbiter's listing does.
+        return mayAsk ? new(RulingKind.ReadArbiter, location, fate) : Answer(call, RulingKind.Redirect, location, fate);
+    }
+
+    /// <summary>A call is forwarded at most once.</summary>
+    private static RulingKind InOtherSite(in CallFacts call, Epoch epoch, bool mayAsk) => call switch
+    {
+        { Caller: Caller.Router } => RulingKind.Redirect,
+        { Unreached: null, IsBehindOthers: false } => RulingKind.Forward,
+        { Caller: Caller.Nobody } => RulingKind.Keep,
+        { Caller: Caller.Client } => RulingKind.NameOwner,
+        _ when epoch > call.Unreached => RulingKind.Redirect,
+
+        // That site's last silo may have handed the group over and stopped. The first listing may have been under way already.
+        { Listings: < 2 } when mayAsk => RulingKind.ReadArbiter,
+        _ => RulingKind.Refuse,
+    };
+
+    private GroupHolder? HolderIn(SiloOwnership silo) =>
+        silo.Holders.GetValueOrDefault(group) is { Phase: not HolderPhase.Closed } holder ? holder : null;
+
+    private bool Begins(bool isAdmitted)
+    {
+        if (isAdmitted) Busy++;
+        return isAdmitted;
+    }
+}

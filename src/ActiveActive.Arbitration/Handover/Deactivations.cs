@@ -1,0 +1,110 @@
+using ActiveActive.Protocol.Ownership;
+using Orleans.Runtime;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>Carries out one <see cref="Departure"/>: deactivates the grains of its groups, a limited number at a time.</summary>
+internal sealed class Deactivations
+{
+    /// <summary>In a whole silo: as many as Orleans deactivates at once when it stops.</summary>
+    public static readonly int AtOnce = 512 * Environment.ProcessorCount;
+
+    public static readonly DeactivationReason Stopping = new(DeactivationReasonCode.ShuttingDown, "this silo is stopping");
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
+
+    private readonly OwnershipEngine _engine;
+    private readonly IReadOnlyList<GroupActivations> _groups;
+    private readonly Departure _departure;
+    private readonly HashSet<StrongActivation> _remaining;
+    private readonly HashSet<StrongActivation> _begun = [];
+    private Queue<StrongActivation> _next;
+
+    /// <summary>Begins the departure.</summary>
+    public Deactivations(OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, TimeSpan patience, bool isOptional)
+    {
+        (_engine, _groups) = (engine, groups);
+        lock (engine.Gate)
+        {
+            _departure = new([.. groups.Select(group => group.Admission)], engine.Clock.GetUtcNow().UtcTicks, engine.Now, patience)
+            {
+                IsOptional = isOptional,
+            };
+            _next = new(Active);
+        }
+
+        _remaining = [.. _next];
+    }
+
+    /// <summary>The grains that could not save: they were cut off, or their hold ended first.</summary>
+    public List<GrainId> Unsaved { get; } = [];
+
+    private IEnumerable<StrongActivation> Active => _groups.SelectMany(group => group.Active);
+
+    /// <param name="reason">What the grains are told.</param>
+    /// <param name="atOnce">Its present share of <see cref="AtOnce"/>.</param>
+    /// <param name="stop">Cuts it off.</param>
+    /// <returns>False if the groups stay.</returns>
+    public async Task<bool> RunAsync(DeactivationReason reason, Func<int> atOnce, CancellationToken stop)
+    {
+        // Not disposed of: grains that are still deactivating have its token.
+        var late = new CancellationTokenSource();
+        DepartureStep step;
+        while ((step = Look()) == DepartureStep.GoOn && !stop.IsCancellationRequested)
+        {
+            // A grain that has yet to end its calls keeps no other waiting.
+            for (var room = atOnce() - _begun.Count(one => !one.StaysOn); room > 0 && _next.TryDequeue(out var next); room--)
+                _begun.Add(next);
+            foreach (var activation in _begun) activation.AskToLeave(reason, _engine.Pacer, late.Token);
+            await Task.Delay(LookEvery * (1 + (_begun.Count / 500)), _engine.Clock, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        if (step == DepartureStep.Stay) return false;
+
+        // The end of their hold deactivates them.
+        lock (_engine.Gate) Unsaved.AddRange(Active.Select(activation => activation.Context.GrainId));
+        if (step != DepartureStep.Done) late.CancelAsync().Ignore();
+        return true;
+    }
+
+    /// <summary>Ends the departure. If a group has stayed, its relays make way for the grains again.</summary>
+    public void End() => _engine.Step(_ =>
+    {
+        _departure.End();
+        foreach (var group in _groups)
+        {
+            group.Wake();
+            if (_engine.Held.ContainsKey(group.Id)) _engine.Locator.TellArrival(group.Id);
+        }
+    });
+
+    private static bool HasLostItsLease(StrongActivation activation) => activation.Lease is { WasLost: true };
+
+    private DepartureStep Look()
+    {
+        lock (_engine.Gate)
+        {
+            _begun.RemoveWhere(HasGone);
+
+            // Those that were activated again come last: more of the others may call them.
+            if (_next.Count == 0) _next = new(Active.Where(activation => !_begun.Contains(activation)));
+
+            var before = _departure.Version;
+            var step = _departure.Look(
+                _engine.Now, _remaining.Count, _groups.Sum(group => _engine.Held.GetValueOrDefault(group.Id)?.Holder.Committed ?? 0),
+                _begun.Where(activation => activation.WaitsForOthers).Select(activation => activation.Context.GrainId));
+            if (step == DepartureStep.Done) Unsaved.AddRange(_remaining.Where(HasLostItsLease).Select(one => one.Context.GrainId));
+            if (_departure.Version != before)
+                foreach (var group in _groups) group.Wake();
+            return step;
+        }
+    }
+
+    private bool HasGone(StrongActivation activation)
+    {
+        if (!activation.IsGone) return false;
+        if (HasLostItsLease(activation)) Unsaved.Add(activation.Context.GrainId);
+        _remaining.Remove(activation);
+        return true;
+    }
+}

@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Metadata;
+using Orleans.Timers;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// The application's stateless workers in this silo. A stop deactivates them first, while the grains and states that they flush to can
+/// still be reached. Thread-safe.
+/// </summary>
+internal sealed class StatelessWorkers(SharedGrains grains) : IConfigureGrainTypeComponents
+{
+    private readonly ConcurrentDictionary<IGrainContext, bool> _active = new(ReferenceEqualityComparer.Instance);
+
+    /// <inheritdoc/>
+    public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
+    {
+        if (grains.Of(grainType) is { Activations: GrainActivations.Workers } && shared.GetComponent<IGrainActivator>() is { } orleans)
+            shared.SetComponent<IGrainActivator>(new Activator(orleans, _active));
+    }
+
+    /// <summary>Begins to deactivate those that are active now.</summary>
+    /// <returns>Tells how many of them are left.</returns>
+    public Func<long> Deactivate(Pacer pacer)
+    {
+        List<IGrainContext> left = [.. _active.Keys];
+        foreach (var worker in left) pacer.Post(Pacer.Deactivations, () => worker.Scheduler.QueueAction(() => Deactivate(worker)));
+        return () =>
+        {
+            left.RemoveAll(worker => !_active.ContainsKey(worker));
+            return left.Count;
+        };
+    }
+
+    /// <summary>A tick waits behind the calls that are queued, which no other silo of the site might be left to run.</summary>
+    private void Deactivate(IGrainContext worker)
+    {
+        if (!_active.ContainsKey(worker)) return;
+        worker.ActivationServices.GetRequiredService<ITimerRegistry>().RegisterGrainTimer(
+            worker,
+            static (own, _) =>
+            {
+                own.Deactivate(Deactivations.Stopping, CancellationToken.None);
+                return Task.CompletedTask;
+            },
+            worker, new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
+    }
+
+    private sealed class Activator(IGrainActivator orleans, ConcurrentDictionary<IGrainContext, bool> active) : IGrainActivator
+    {
+        public object CreateInstance(IGrainContext context)
+        {
+            var worker = orleans.CreateInstance(context);
+            active[context] = true;
+            return worker;
+        }
+
+        public ValueTask DisposeInstance(IGrainContext context, object instance)
+        {
+            active.TryRemove(context, out _);
+            return orleans.DisposeInstance(context, instance);
+        }
+    }
+}
