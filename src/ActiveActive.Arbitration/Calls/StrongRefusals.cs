@@ -1,3 +1,4 @@
+using ActiveActive.Transactions;
 using Orleans;
 using Orleans.Serialization.Invocation;
 
@@ -9,6 +10,20 @@ internal static class StrongRefusals
     /// <summary>Whether the owner could not be reached or was busy, so that the same call may succeed later.</summary>
     public static bool IsTemporary(Exception error) =>
         error is OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException or OverloadedException;
+
+    /// <summary>
+    /// Whether a grain that was given a tick or an event, or one that it called, was unreachable or lost its state mid-call; any other
+    /// failure is the grain's own. A timeout is neither: the grain may still be at work.
+    /// </summary>
+    public static bool IsNotItsOwn(Exception error) => TransactionFailures.Translate(error) switch
+    {
+        AggregateException several => several.InnerExceptions.Any(IsNotItsOwn),
+        NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException or SiloUnavailableException => true,
+        TransactionRefusedException refusal => refusal.IsTransient,
+        // So Orleans wraps the failures of a storage provider.
+        OrleansException { InnerException: { } cause } wrapped when wrapped.GetType() == typeof(OrleansException) => IsNotItsOwn(cause),
+        var other => IsTemporary(other),
+    };
 
     /// <summary>The refusal, or an equivalent one if its type is in an assembly that callers may not have.</summary>
     public static ActiveActiveException ForCallers(this ActiveActiveException refusal) =>

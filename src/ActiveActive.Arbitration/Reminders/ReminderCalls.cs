@@ -1,6 +1,5 @@
 using System.Buffers;
 using ActiveActive.SiteLink;
-using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -84,7 +83,7 @@ internal sealed partial class ReminderCalls(
             await call().ConfigureAwait(false);
             return true;
         }
-        catch (Exception error) when (stopping.IsCancellationRequested || IsNotItsOwn(error))
+        catch (Exception error) when (stopping.IsCancellationRequested || StrongRefusals.IsNotItsOwn(error))
         {
             if (!stopping.IsCancellationRequested) LogNotReceived(logger, grain, name, error.Message);
             return false;
@@ -95,20 +94,6 @@ internal sealed partial class ReminderCalls(
             return true;
         }
     }
-
-    /// <summary>
-    /// Whether the grain, or one that it called, was unreachable or lost its state mid-call; any other failure is the grain's own. The
-    /// tick's own timeout is neither: the grain is still at work, and is not called again.
-    /// </summary>
-    private static bool IsNotItsOwn(Exception error) => TransactionFailures.Translate(error) switch
-    {
-        AggregateException several => several.InnerExceptions.Any(IsNotItsOwn),
-        NotOwnerException or OutcomeUnknownException or OrleansMessageRejectionException or SiloUnavailableException => true,
-        TransactionRefusedException refusal => refusal.IsTransient,
-        // So Orleans wraps the failures of a storage provider.
-        OrleansException { InnerException: { } cause } wrapped when wrapped.GetType() == typeof(OrleansException) => IsNotItsOwn(cause),
-        var other => StrongRefusals.IsTemporary(other),
-    };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
         Message = "reminder '{Name}' of {Grain} was not delivered and will be retried soon: {Reason}")]

@@ -15,12 +15,18 @@ namespace ActiveActive.Arbitration;
 internal sealed partial class StrongReminders : IStrongReminders, ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private const int MaxNameLength = 64;
-    private const int CallsAtOnce = 64;
+
+    /// <summary>Bounds the memory of ticks that are slow.</summary>
+    private const int CallsAtOnce = 100_000;
+
+    /// <summary>Further ticks wait here while so many calls have yet to begin. In a grain's queue they could time out unheard.</summary>
+    private const int MostNotBegun = 2_048;
 
     /// <summary>How many due reminders of one group fire before another group gets a turn.</summary>
     private const int Turn = 8;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Longest = TimeSpan.FromDays(366);
 
     private readonly StrongStateRuntime _runtime;
@@ -33,10 +39,11 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     private readonly ConcurrentQueue<GroupId> _served = [];
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private readonly SemaphoreSlim _free = new(CallsAtOnce);
     private readonly CancellationTokenSource _stopping = new();
     private Task _loop = Task.CompletedTask;
     private long _lookedAt;
+    private int _underWay;
+    private bool _isHeldBack;
 
     public StrongReminders(
         StrongStateRuntime runtime, StrongDiagnostics diagnostics, IStrongStateCodec codec, ReminderCalls calls,
@@ -53,6 +60,9 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     }
 
     private OwnershipEngine Engine => _runtime.Engine;
+
+    private bool HasRoom => Volatile.Read(ref _underWay) is var ticks && (ticks < MostNotBegun
+        || (ticks < CallsAtOnce && Engine.Pacer.Waiting + Engine.Windows.WaitingReads < MostNotBegun));
 
     private long Now => Engine.Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -155,7 +165,6 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     public void Dispose()
     {
         _diagnostics.Changed -= OnChange;
-        _free.Dispose();
         _stopping.Dispose();
     }
 
@@ -203,8 +212,8 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         await _loop.ConfigureAwait(false);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(LookEvery);
-        for (var call = 0; call < CallsAtOnce && !limit.IsCancellationRequested; call++)
-            await _free.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (Volatile.Read(ref _underWay) > 0 && !limit.IsCancellationRequested)
+            await Task.Delay(ShortPause, Engine.Clock, CancellationToken.None).ConfigureAwait(false);
     }
 
     private async Task RunAsync()
@@ -230,7 +239,8 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     {
         // Reminders that were due at the last look wait for a call to end, which wakes the loop.
         var (now, next) = (Now, Open.Select(g => g.NextAt).DefaultIfEmpty(long.MaxValue).Min());
-        var pause = next > _lookedAt && next - now < LookEvery.TotalMilliseconds
+        var pause = _isHeldBack ? ShortPause
+            : next > _lookedAt && next - now < LookEvery.TotalMilliseconds
             ? TimeSpan.FromMilliseconds(Math.Max(0, next - now)) : LookEvery;
         using var over = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         await Task.WhenAny(_wake.Reader.WaitToReadAsync(over.Token).AsTask(), Task.Delay(pause, Engine.Clock, over.Token))
@@ -261,7 +271,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     {
         var now = Now;
         var isSetBack = now < _lookedAt - (long)LookEvery.TotalMilliseconds;
-        _lookedAt = now;
+        (_lookedAt, _isHeldBack) = (now, false);
         foreach (var (group, opening) in _groups)
             if (opening is { IsValueCreated: true, Value: { IsCompletedSuccessfully: true, Result: { Held.IsClosed: true } over } }
                 && _groups.TryRemove(KeyValuePair.Create(group, opening))) over.Close();
@@ -275,7 +285,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             {
                 var group = _runtime.Activations[reminders.Held.Group];
                 var began = group.WorkBegan;
-                for (var taken = 0; taken < Turn && _free.CurrentCount > 0 && group.TryBeginTick(); taken++)
+                for (var taken = 0; taken < Turn && !(_isHeldBack = !HasRoom) && group.TryBeginTick(); taken++)
                 {
                     if (reminders.Take(now, 1) is not [var tick])
                     {
@@ -284,7 +294,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
                     }
 
                     isMore = true;
-                    _free.Wait(0); // nobody else takes any
+                    Interlocked.Increment(ref _underWay);
                     _ = TickAsync(reminders, tick, group, began);
                 }
             }
@@ -311,7 +321,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         {
             if (!hasArrived) reminders.PutOff(tick.Key, Now);
             group.EndTick();
-            _free.Release();
+            Interlocked.Decrement(ref _underWay);
             Wake();
         }
     }
