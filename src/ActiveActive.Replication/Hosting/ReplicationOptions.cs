@@ -110,7 +110,7 @@ public sealed class ReplicationOptions
     /// <summary>How long <see cref="Ack.Remote"/> waits for the other sites. Default 3 s; 10 ms to 1 min.</summary>
     public TimeSpan RemoteAckTimeout { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Maximum queued changes per grain. Default 4,096; 1 to 100,000.</summary>
+    /// <summary>Maximum queued changes per grain. Default 100,000; 1 to 100,000.</summary>
     public int MaxChangesPerGrain { get; set; } = 100_000;
 
     /// <summary>What the conflict ledger keeps of each grain.</summary>

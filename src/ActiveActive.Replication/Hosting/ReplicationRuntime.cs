@@ -163,6 +163,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         // Again once it is joining: from then on, a move to a store that it lacks waits for it.
         lifecycle.Subscribe(nameof(LayoutNotes), ServiceLifecycleStage.ApplicationServices, RequireLayoutAsync);
         lifecycle.Subscribe(nameof(RelayAgent), ServiceLifecycleStage.Active, _ => StartAsync(), _ => StopAsync());
+        lifecycle.Subscribe(nameof(LastShipment), UnfinishedWork.AfterGrains, _ => Task.CompletedTask, Relay.FinishAsync);
     }
 
     /// <summary>True at most once a minute: a wrong clock stamps every write of its site.</summary>

@@ -8,7 +8,7 @@ namespace ActiveActive.Replication;
 /// Carries changes that are too large for the hub: the grain's state goes over the site link, as in a repair. The change stays in the
 /// outbox until every other site has merged it. One per silo. Thread-safe.
 /// </summary>
-internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger logger) : IDisposable
+internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger logger, CancellationToken ended) : IDisposable
 {
     private const int StatesAtOnce = 4;
 
@@ -24,7 +24,7 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
     /// <returns>Whether every site has what was pending. If not, it is time to try again.</returns>
     public async Task<bool> ShipAsync(int partition, string grain, PendingShipment pending)
     {
-        var (stopping, pause) = (runtime.Stopping, AfterFailure);
+        var (stopping, pause) = (ended, AfterFailure);
         try
         {
             // Each by itself, so that a site that is down keeps it from no other.

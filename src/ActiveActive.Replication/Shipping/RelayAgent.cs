@@ -25,6 +25,7 @@ internal sealed partial class RelayAgent : IDisposable
     private readonly PartitionRelay[] _relays;
     private readonly ConcurrentDictionary<SiloAddress, RemoteMarks> _remote = new();
     private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _ended = new();
     private readonly ShippingLane[] _lanes;
     private readonly DirectShipping _direct;
     private readonly WakeSignal _shipped = new();
@@ -33,7 +34,7 @@ internal sealed partial class RelayAgent : IDisposable
     public RelayAgent(ReplicationRuntime runtime, IServiceProvider services, ILogger logger)
     {
         (_runtime, _services, _logger) = (runtime, services, logger);
-        _direct = new DirectShipping(runtime, logger);
+        _direct = new DirectShipping(runtime, logger, _ended.Token);
         var lanes = _lanes = new ShippingLane[runtime.HubPartitions(runtime.Site)];
         _relays = [.. Enumerable.Range(0, runtime.Keys.Count).Select(partition => new PartitionRelay(partition, runtime, logger)
         {
@@ -69,11 +70,20 @@ internal sealed partial class RelayAgent : IDisposable
         await RecordAllAsync().WaitAsync(Farewell, _runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Ships what a site's last silo would leave behind. After <see cref="StopAsync"/>, and after its grains have saved.</summary>
+    public async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        if (_loops.Length > 0) await new LastShipment(_runtime, _relays, _lanes, _services).RunAsync(cancellationToken);
+        await _ended.CancelAsync();
+    }
+
     /// <summary>Tells the store now what is in the hub.</summary>
     public Task RecordAllAsync() => Task.WhenAll(_relays.Select(relay => relay.RecordAsync(CancellationToken.None)));
 
     public void Dispose()
     {
+        if (!_ended.IsCancellationRequested) _ended.Cancel();
+        _ended.Dispose();
         foreach (var relay in _relays) relay.Dispose();
         foreach (var lane in _lanes) lane.Dispose();
         _shipped.Dispose();

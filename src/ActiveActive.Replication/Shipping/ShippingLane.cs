@@ -30,6 +30,7 @@ internal sealed partial class ShippingLane(
         _signal.Wake();
     }
 
+    /// <summary>Ships until it is cancelled; without rests if the silo is stopping.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var pause = TimeSpan.Zero;
@@ -43,13 +44,15 @@ internal sealed partial class ShippingLane(
                 {
                     underWay.Clear();
                     var rest = _pace.RestAfter(Interlocked.Exchange(ref _writes, 0), _hasBacklog, runtime.Time.GetUtcNow());
-                    if (rest > TimeSpan.Zero) await Task.Delay(rest, runtime.Time, cancellationToken);
+                    if (rest > TimeSpan.Zero && !runtime.Stopping.IsCancellationRequested)
+                        await Task.Delay(rest, runtime.Time, cancellationToken);
                 }
 
                 pause = TimeSpan.Zero;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
+                foreach (var relay in underWay) relay.OnFailed();
                 return;
             }
             catch (Exception error)

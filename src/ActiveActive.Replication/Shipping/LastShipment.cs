@@ -1,0 +1,66 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActiveActive.Replication;
+
+/// <summary>
+/// Empties the outboxes of all partitions when a silo stops and no other stays in its site. It goes on while it makes progress; the rest
+/// stays in the store until the site returns.
+/// </summary>
+internal sealed class LastShipment(
+    ReplicationRuntime runtime, IReadOnlyList<PartitionRelay> relays, IReadOnlyList<ShippingLane> lanes, IServiceProvider services)
+{
+    private const int Page = 1_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The fewest grains that the store has had waiting; null until it has said.</summary>
+    private long? _left;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (!runtime.Peers.Any() || await IsAnotherActiveAsync(cancellationToken)) return;
+
+        using var stalled = new CancellationTokenSource(Patience, runtime.Time);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
+        foreach (var relay in relays) relay.DropNumbersBelow(long.MaxValue);
+        var shipping = Task.WhenAll(lanes.Select(lane => Task.Run(() => lane.RunAsync(over.Token), CancellationToken.None)));
+        while (_left != 0 && !over.IsCancellationRequested)
+        {
+            var before = _left;
+
+            // A store that fails is asked again, and the lanes log why the hub does.
+            await LookAsync(over.Token).WaitAsync(over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_left != before) stalled.CancelAfter(Patience);
+            if (_left != 0) await Task.Delay(LookEvery, runtime.Time, CancellationToken.None);
+        }
+
+        await over.CancelAsync();
+        await shipping.WaitAsync(Patience, runtime.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        services.GetService<UnfinishedWork>()?.Add("replicated states that were not shipped", _left ?? relays.Sum(relay => relay.Depth));
+    }
+
+    /// <summary>That one takes the partitions over, or comes here itself after this silo's last write.</summary>
+    private async Task<bool> IsAnotherActiveAsync(CancellationToken cancellationToken)
+    {
+        var members = services.GetRequiredService<IClusterMembershipService>();
+        await members.Refresh().AsTask().WaitAsync(Patience / 5, runtime.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return members.CurrentSnapshot.Members.Values.Any(one => one.Status == SiloStatus.Active && !one.SiloAddress.Equals(runtime.Silo));
+    }
+
+    private async Task LookAsync(CancellationToken cancellationToken)
+    {
+        var waiting = await Task.WhenAll(relays.Select(async relay =>
+        {
+            await relay.RecordAsync(cancellationToken);
+            long dirty = (await runtime.Store.Counts.ReadAsync(relay.Partition, cancellationToken)).Dirty;
+            if (dirty > 0 && relay.Depth == 0)
+                foreach (var (grain, _) in await runtime.Store.Outbox.ReadDirtyAsync(relay.Partition, Page, cancellationToken))
+                    relay.Mark(grain);
+            return dirty;
+        }));
+        foreach (var lane in lanes) lane.Wake();
+        _left = Math.Min(_left ?? long.MaxValue, waiting.Sum());
+    }
+}
