@@ -62,6 +62,8 @@ public static class ActiveActiveClient
         var clusters = ClusterSettings.ReadAll(configuration, gateway, tls, areListed: connect is null, problems);
         problems.ThrowIfAny();
         options.AddClusters(gateway, clusters, connect, OperationsTelemetry.AreTraced(configuration));
+        options.IsFrontEnd = true;
+        options.TakesTimeoutFromSilos = string.IsNullOrWhiteSpace(configuration["Gateway:AttemptTimeout"] + configuration["Gateway:CallTimeout"]);
         return problems.Warnings;
     }
 

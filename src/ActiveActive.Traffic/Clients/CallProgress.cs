@@ -43,6 +43,12 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
     /// <summary>Whether that attempt was turned away by a handover. Waiting for one uses up only the call's time.</summary>
     public bool IsAwaitingHandOver { get; private set; }
 
+    /// <summary>Whether its caller has no retries of its own.</summary>
+    public bool IsPatient { get; init; }
+
+    /// <summary>Whether it is patient, and known not to have run. Waiting then uses up only the call's time.</summary>
+    public readonly bool IsWaiting => IsPatient && !IsBound && LastFailure is not (CallFailure.Unknown or CallFailure.UnknownToGrain);
+
     /// <summary>An attempt is sent.</summary>
     public void Sent() => Attempts++;
 
@@ -76,7 +82,7 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
             return CallStep.After(FirstWait * Math.Min(_moves++, 4), replan: true);
         }
 
-        if (++_tries >= maxAttempts) return CallStep.Stop(GivenUp.Attempts);
+        if (!IsWaiting && ++_tries >= maxAttempts) return CallStep.Stop(GivenUp.Attempts);
         if (IsBound && !owned) return CallStep.After(Wait(), replan: false);
         if (_next == RetryTarget.Owner)
         {
@@ -86,7 +92,7 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
         }
 
         if (++_position < _lap.Length) return CallStep.After(TimeSpan.Zero, replan: false);
-        if (_full == _lap.Length) return CallStep.Stop(GivenUp.Shed);
+        if (_full == _lap.Length && !IsWaiting) return CallStep.Stop(GivenUp.Shed);
         (_position, _full) = (0, 0);
         return CallStep.After(Wait(), replan: true);
     }

@@ -79,7 +79,10 @@ internal sealed class CallRouter(
         // Never retry a call for the next elements: the lost response contained elements.
         var call = new CallProgress(
             candidates, readOnly, wish.Idempotent && reference is not IAsyncEnumerableGrainExtension,
-            owned: group != OwnerDirectory.NoGroup, (uint)started);
+            owned: group != OwnerDirectory.NoGroup, (uint)started)
+        {
+            IsPatient = options.IsFrontEnd && _owners.AwaitsOwner(reference.GrainId),
+        };
         while (true)
         {
             if (attempt.Connected is not null) Failed(ref call, request, group, attempt, error!);
@@ -240,7 +243,8 @@ internal sealed class CallRouter(
         if (step.GivenUp is not null) return step;
         if (time.GetElapsedTime(started) + step.Wait >= options.CallTimeout) return CallStep.Stop(GivenUp.Deadline);
         // Attempts that were never sent do not use the retry budget.
-        if (call.Attempts > 0 && !call.IsAwaitingHandOver && !_budget.TrySpend(time.GetTimestamp() / time.TimestampFrequency))
+        if (call.Attempts > 0 && call is { IsAwaitingHandOver: false, IsWaiting: false }
+            && !_budget.TrySpend(time.GetTimestamp() / time.TimestampFrequency))
             return CallStep.Stop(GivenUp.Budget);
         return step;
     }

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using Orleans.Metadata;
 using Orleans.Runtime;
 
 namespace ActiveActive.Traffic;
@@ -107,13 +109,21 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     {
         while (true)
         {
-            var gateways = new GatewayConnections();
-            _host = Build(gateways);
+            var (gateways, timeout) = (new GatewayConnections(), _options.AttemptTimeout);
+            _host = Build(gateways, timeout);
             try
             {
                 _observers.Attach(Site, _host.Services);
                 await _host.StartAsync(stop).ConfigureAwait(false);
                 var services = _host.Services;
+                if (TimeoutOfSilos(services) is { } theirs && theirs > timeout)
+                {
+                    // A client's timeout is fixed when it is built.
+                    (_options.AttemptTimeout, _options.CallTimeout) = (theirs, theirs > _options.CallTimeout ? theirs : _options.CallTimeout);
+                    await StopHostAsync().ConfigureAwait(false);
+                    continue;
+                }
+
                 _silos.Attach(services);
                 _current = new ConnectedCluster(
                     this, services.GetRequiredService<IClusterClient>(), services.GetRequiredService<IGrainReferenceRuntime>(), gateways);
@@ -131,12 +141,18 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         }
     }
 
-    private IHost Build(GatewayConnections gateways)
+    private TimeSpan? TimeoutOfSilos(IServiceProvider client) => _options.TakesTimeoutFromSilos
+        && client.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(GrainType.Create(StrongGroups.GrainType), out var type)
+        && TimeSpan.TryParse(type.Properties.GetValueOrDefault(StrongGroups.CallTimeoutProperty), CultureInfo.InvariantCulture, out var limit)
+            ? limit
+            : null;
+
+    private IHost Build(GatewayConnections gateways, TimeSpan timeout)
     {
         var builder = ClientHosts.CreateBuilder(_loggers);
         builder.UseOrleansClient(client =>
         {
-            client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = _options.AttemptTimeout);
+            client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = timeout);
             client.Configure<GatewayOptions>(o => o.GatewayListRefreshPeriod = _options.GatewayRefreshPeriod);
             client.Configure<ClientConnectionOptions>(o => o.ConfigureConnection(connection => connection.Use(_connections.Watch)));
             client.UseConnectionRetryFilter(async (error, stop) =>

@@ -16,6 +16,7 @@ internal sealed class OwnerDirectory
     public const int NoGroup = -1;
 
     private readonly ConcurrentDictionary<GrainType, int> _groups = new();
+    private readonly ConcurrentDictionary<GrainType, bool> _awaiting = new();
     private readonly ConcurrentDictionary<int, Owner> _owners = new();
 
     /// <summary>The ownership group of a grain, or <see cref="NoGroup"/>.</summary>
@@ -31,6 +32,9 @@ internal sealed class OwnerDirectory
     public static bool ReadsFar(GrainId grain, ClusterConnection cluster) => cluster.Current is { } connected
         && connected.Client.ServiceProvider.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type)
         && type.Properties.ContainsKey(FarReadsAttribute.GrainProperty);
+
+    /// <summary>Whether calls to a grain wait for its next owner. Known after <see cref="GroupOf"/>.</summary>
+    public bool AwaitsOwner(GrainId grain) => _awaiting.ContainsKey(grain.Type);
 
     /// <summary>Index of the site that owns a group, as far as is known; otherwise -1.</summary>
     public int SiteOf(int group) => group != NoGroup && _owners.TryGetValue(group, out var owner) ? owner.Site : -1;
@@ -57,6 +61,7 @@ internal sealed class OwnerDirectory
             if (!resolver.TryGetGrainProperties(type, out var properties)) continue;
             var groups = properties.Properties.TryGetValue(StrongGroups.GrainProperty, out var text) && int.TryParse(text, out var number)
                 && number is >= 1 and <= StrongGroups.Max ? number : 0;
+            if (properties.Properties.ContainsKey(StrongGroups.AwaitsOwnerProperty)) _awaiting[type] = true;
             return _groups[type] = groups;
         }
 
