@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using ActiveActive.Protocol.Ownership;
 
@@ -10,6 +11,7 @@ internal sealed class StrongMetrics
 
     public const string Deactivation = "deactivation";
     public const string OneWayCall = "one-way call";
+    public const string StreamEvent = "stream event";
 
     private static readonly InstrumentAdvice<double> Seconds = new()
     {
@@ -61,6 +63,10 @@ internal sealed class StrongMetrics
             Meter, "activeactive.strong.dropped", null, "Work that may be lost without any caller hearing of it, by kind.");
         Dropped(Deactivation, 0);
         Dropped(OneWayCall, 0);
+        Dropped(StreamEvent, 0);
+        Meter.CreateObservableGauge(
+            "activeactive.strong.stream_backlog.fill", () => StreamBacklogs.Values.DefaultIfEmpty().Max(), "1",
+            "Undelivered events of the fullest shared stream, as a share of the most that it keeps.");
         _reminders = Meter.CreateCounter<long>("activeactive.strong.reminders", description: "Reminders that were due and called.");
         _copies = Meter.CreateCounter<long>(
             "activeactive.strong.copies", "{group}", "Copies begun for a returning store: full, or of the changes that it missed.");
@@ -72,6 +78,9 @@ internal sealed class StrongMetrics
 
     /// <summary>For instruments that observe an object's state.</summary>
     public Meter Meter { get; }
+
+    /// <summary>How full the shared streams are that have a backlog, by their ids.</summary>
+    public ConcurrentDictionary<object, double> StreamBacklogs { get; } = [];
 
     /// <summary>Hears of uses near a limit; null if the host keeps no such log.</summary>
     public ILimitLog? Limits { get; }

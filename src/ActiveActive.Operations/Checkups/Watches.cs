@@ -162,6 +162,21 @@ internal static class Watches
         {
             Instrument = "activeactive.strong.outbox.fill", IsBad = fill => fill > NearlyFull,
         },
+        new LevelWatch("StreamBacklogFull", (fill, _) => $"has filled {100 * fill:0} % of the room for a stream's undelivered events",
+            "make its subscriber faster or bring it back, or raise Streams:MaxBacklogBytes. At 100 %, publishers wait")
+        {
+            Instrument = "activeactive.strong.stream_backlog.fill", IsBad = fill => fill > NearlyFull,
+        },
+        new LevelWatch("WorkPilesUp", (fill, _) => $"has filled {100 * fill:0} % of the memory for work that waits",
+            "check the stores, the site link and the groups' owners, or raise Strong:MaxWaitingBytes. At 100 %, work is refused")
+        {
+            Instrument = "activeactive.strong.waiting.fill", IsBad = fill => fill > NearlyFull,
+        },
+        new EventWatch("WorkDropped", (n, _) => $"may have lost {Count(n, "piece")} of work that no caller waited for",
+            "its log names the grains and streams, and says why")
+        {
+            Instrument = "activeactive.strong.dropped", Lasts = true,
+        },
         new EventWatch("HandlerUnfinished", (n, _) => $"had the handler of {Count(n, "event")} throw after its write",
             "its log names the grain: make up for the rest, and let the handler write once, and last")
         {

@@ -15,9 +15,13 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private Exception? _untold;
     private long? _lastGood;
     private long? _throwingSince;
+    private long? _waitingSince;
     private long _reportedAt;
     private int _failures;
     private bool _hasRewound;
+
+    /// <summary>An entry of which the subscriber has had the first events, and how many.</summary>
+    private (long Position, int Events) _begun;
 
     public Subscriber Subscriber => subscriber;
 
@@ -28,7 +32,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 
     public bool IsOver { get; set; }
 
-    /// <summary>Whether it has taken nothing for longer than Orleans would try one event.</summary>
+    /// <summary>Whether it has failed, or its site has had no silo, for longer than Orleans would try one event.</summary>
     public bool IsFailing => _lastGood is { } since && stream.Time.GetElapsedTime(since) >= Patience;
 
     /// <summary>Ends when there is nothing to deliver.</summary>
@@ -66,7 +70,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         stream.Activation.Running++;
         try
         {
-            return await StepAsync();
+            var pause = await StepAsync();
+            _waitingSince = null;
+            return pause;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -99,8 +105,10 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
             await stream.OnGone(subscriber);
             return null;
         }
-        catch (Exception error) when (batches.Count > 0 && !CallEffects.InvitesRetry(error))
+        catch (Exception error) when (batches.Count > 0 && !IsExcused(error))
         {
+            // A silo of release 4 cannot read a part of a batch.
+            if (error is InvalidRequestException or Orleans.Serialization.SerializerException) _begun = default;
             var left = Patience - stream.Time.GetElapsedTime(_throwingSince ??= stream.Time.GetTimestamp());
             _lastGood ??= _throwingSince;
             if (left > TimeSpan.Zero) return TimeSpan.FromTicks(Math.Min(left.Ticks, stream.Provider.PauseAfter(++_failures).Ticks));
@@ -109,11 +117,16 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         }
     }
 
+    /// <summary>While a group is out of reach, a timeout or the handler's own exception may come from a call to it.</summary>
+    private bool IsExcused(Exception error) =>
+        CallEffects.InvitesRetry(error) || StrongRefusals.IsNotItsOwn(error) || !stream.Locator.ReachesAll;
+
     /// <summary>A subscriber that cannot be reached has not failed on its event, so it is never given up for that.</summary>
     private TimeSpan Wait(Exception error)
     {
-        _lastGood ??= stream.Time.GetTimestamp();
-        if (stream.Time.GetElapsedTime(Math.Max(_lastGood.Value, _reportedAt)) >= StreamReports.Patience)
+        _waitingSince ??= stream.Time.GetTimestamp();
+        _lastGood = IsExcused(error) && !stream.Audience.IsDown(subscriber) ? null : _lastGood ?? stream.Time.GetTimestamp();
+        if (stream.Time.GetElapsedTime(Math.Max(_waitingSince.Value, _reportedAt)) >= StreamReports.Patience)
         {
             _reportedAt = stream.Time.GetTimestamp();
             stream.Reports.OnStuck(stream.Id, $"subscriber {subscriber.Consumer}", error);
@@ -129,7 +142,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         for (var page = await stream.Log.FindAsync(end); end < page?.End && batches.Count < most; end++)
         {
             var batch = stream.Provider.Decode(stream.Id, end, StreamEntry.Decode(page[end]));
-            if (stream.Provider.Passes(batch, subscriber)) batches.Add(batch);
+            if (!stream.Provider.Passes(batch, subscriber)) continue;
+            if (end != _begun.Position || _begun.Events == 0) batches.Add(batch);
+            else if (new RestOfBatch(batch, _begun.Events) is var rest && rest.GetEvents<object>().Any()) batches.Add(rest);
         }
 
         return (batches, end);
@@ -194,6 +209,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private void Follow(Handshake wish)
     {
         var next = wish.Move(Position, stream.Log.Head.Start, stream.Log.Head.End, isImplicit);
+        if (wish.Kind == HandshakeKind.Start && isImplicit && next == wish.Position) _begun = (next, wish.Event + 1);
         if (next > Position) (_lastGood, _throwingSince, _failures) = (null, null, 0);
         (Position, _token, _hasRewound) = (next, wish.Token, next < Position);
     }
@@ -209,5 +225,5 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 /// <summary>What the deliveries of one stream's activation share.</summary>
 internal sealed record DeliveryContext(
     QualifiedStreamId Id, SharedProvider Provider, StrongActivation Activation, PagedLog Log, OrleansStreams Orleans,
-    StreamAudience Audience, StreamReports Reports, TimeProvider Time, Action OnProgress, Func<Task> SaveAsync,
+    GroupLocator Locator, StreamAudience Audience, StreamReports Reports, TimeProvider Time, Action OnProgress, Func<Task> SaveAsync,
     Func<Subscriber, Task> OnGone, CancellationToken Stopping);

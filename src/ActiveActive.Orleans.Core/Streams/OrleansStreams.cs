@@ -93,8 +93,8 @@ internal sealed class OrleansStreams(IServiceProvider services)
     {
         await (Task)call!;
         if (_answer.Invoke(call) is not { } token) return null;
-        if (_kinds.TryGetValue(token.GetType(), out var kind))
-            return new(kind, ((StreamSequenceToken)_token.Invoke(token)!).SequenceNumber, token);
+        if (_kinds.TryGetValue(token.GetType(), out var kind) && (StreamSequenceToken)_token.Invoke(token)! is var at)
+            return new(kind, at.SequenceNumber, token) { Event = at.EventIndex };
         var isLatest = _position.Invoke(token) is StreamSubscriptionStartPosition.Latest;
         return new(isLatest ? HandshakeKind.Latest : HandshakeKind.Earliest, 0, token);
     }

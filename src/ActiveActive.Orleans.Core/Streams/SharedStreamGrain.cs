@@ -61,8 +61,8 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         _cells = new(runtime.Engine, activation);
         _backlog = new(_cells, _deliveries.Values, settings.Streams.MaxBacklogBytes, time);
         _stream = new(
-            id, provider, activation, _backlog.Log, orleans, audience, reports, time, SaveSoon, () => WriteAsync(_backlog.SaveAsync),
-            gone => UnsubscribeAsync(gone.Id, gone.Site), _stopping.Token);
+            id, provider, activation, _backlog.Log, orleans, runtime.Engine.Locator, audience, reports, time, SaveSoon,
+            () => WriteAsync(_backlog.SaveAsync), gone => UnsubscribeAsync(gone.Id, gone.Site), _stopping.Token);
     }
 
     public static ISharedStreamGrain Of(IGrainFactory grains, QualifiedStreamId id) =>
@@ -107,6 +107,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     {
         _stopping.Cancel();
         _timer?.Dispose();
+        _stream.Reports.OnBacklog(_stream.Id, 0);
     }
 
     /// <inheritdoc/>
@@ -179,6 +180,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         finally
         {
             _writer.Release();
+            if (!_stopping.IsCancellationRequested) _stream.Reports.OnBacklog(_stream.Id, _backlog.Fill);
         }
     }
 

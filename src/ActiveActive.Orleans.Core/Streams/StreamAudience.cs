@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Streams;
 /// <summary>Finds the subscribers that a shared stream has not been told of, and decides where each is called. Thread-safe.</summary>
 internal sealed class StreamAudience(
     SharedGrains grains, SiloSettings settings, OrleansStreams orleans, SiteProviders providers, ProviderReader reader,
-    IFormerStorage former, ISiteList? sites = null)
+    IFormerStorage former, IGroupOwnership ownership, ISiteList? sites = null)
 {
     private static readonly MethodInfo Read =
         typeof(StreamAudience).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
@@ -21,6 +21,10 @@ internal sealed class StreamAudience(
 
     /// <summary>Whether each site's twin has its own subscriptions. Those of a replicated grain count for both.</summary>
     public bool IsPerSite(GrainId consumer) => KindOf(consumer) is GrainActivations.SiteLocal or GrainActivations.Split;
+
+    /// <summary>Whether a subscriber exists only in a site that has no silo. The arbiter says so: a cut is not enough.</summary>
+    public bool IsDown(Subscriber subscriber) => subscriber.Site.Length > 0 && subscriber.Site != Site && IsPerSite(subscriber.Consumer)
+        && ownership.Snapshot().LiveSites is { } live && live.Contains(settings.Site) && !live.Contains(SiteId.Parse(subscriber.Site));
 
     /// <summary>Where a subscriber is called, and where else while that site cannot be reached.</summary>
     public (IAddressable First, IAddressable? Second) ConsumersOf(Subscriber subscriber)

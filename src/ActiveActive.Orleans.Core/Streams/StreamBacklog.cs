@@ -23,6 +23,11 @@ internal sealed class StreamBacklog(GrainCells cells, IReadOnlyCollection<Delive
     /// <summary>Whether it may be among the <see cref="BusyStreams"/>.</summary>
     public bool IsBusy { get; set; }
 
+    /// <summary>The share of its room that the slowest subscriber has yet to get, taking all entries for equally large.</summary>
+    public double Fill => Log.Head.Bytes < maxBytes / 100 || IsEmpty
+        ? 0
+        : Math.Min(1, (double)(Log.Head.End - LeastOf(deliveries)) / (Log.Head.End - Log.Head.Start)) * Log.Head.Bytes / maxBytes;
+
     private bool IsEmpty => Log.Head.Start == Log.Head.End;
 
     private bool IsSaved => IsEmpty

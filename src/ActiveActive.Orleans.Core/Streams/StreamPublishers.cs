@@ -7,7 +7,8 @@ namespace ActiveActive.Silo.Streams;
 /// wait share a commit. Thread-safe.
 /// </summary>
 /// <remarks>The calls are made in the publisher's turns: a handover serves the calls that a leaving grain waits for.</remarks>
-internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccessor contexts, StrongActivations activations)
+internal sealed class StreamPublishers(
+    IGrainFactory grains, IGrainContextAccessor contexts, StrongActivations activations, WaitingWork bounds)
 {
     private const int MostWaiting = 100_000;
 
@@ -16,7 +17,7 @@ internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccess
     public Task PublishAsync(QualifiedStreamId stream, Publication publication)
     {
         var key = (contexts.GrainContext?.GrainId, stream);
-        var (waiting, grain) = (new Waiting(publication), SharedStreamGrain.Of(grains, stream));
+        var (waiting, grain) = (new Waiting(publication, bounds.Time.GetTimestamp()), SharedStreamGrain.Of(grains, stream));
         lock (_lines)
         {
             if (_lines.TryGetValue(key, out var line))
@@ -44,7 +45,7 @@ internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccess
         {
             try
             {
-                await stream.PublishAsync([.. batch.Select(waiting => waiting.Publication)]);
+                await OfferAsync(stream, batch);
                 foreach (var waiting in batch) waiting.SetResult();
             }
             catch (Exception error)
@@ -54,6 +55,23 @@ internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccess
         }
 
         publisher?.Running -= 1;
+    }
+
+    /// <summary>Waits while the stream's backlog is full, but lets the publisher's own caller hear a refusal in time.</summary>
+    private async Task OfferAsync(ISharedStreamGrain stream, Waiting[] batch)
+    {
+        for (var refusals = 1; ; refusals++)
+        {
+            try
+            {
+                await stream.PublishAsync([.. batch.Select(waiting => waiting.Publication)]);
+                return;
+            }
+            catch (OverloadedException) when (bounds.Time.GetElapsedTime(batch[0].Since) < bounds.Patience * 0.9)
+            {
+                await Task.Delay(RedirectedCalls.PauseAfter(refusals + 2), bounds.Time);
+            }
+        }
     }
 
     private Waiting[] Take((GrainId?, QualifiedStreamId) key)
@@ -66,9 +84,12 @@ internal sealed class StreamPublishers(IGrainFactory grains, IGrainContextAccess
         }
     }
 
-    private sealed class Waiting(Publication publication) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Waiting(Publication publication, long since)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Publication Publication => publication;
+
+        public long Since => since;
     }
 }
 

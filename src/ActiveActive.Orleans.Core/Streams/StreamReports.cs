@@ -15,8 +15,15 @@ internal sealed partial class StreamReports(
     public void OnSkipped(QualifiedStreamId stream, long count, string reason)
     {
         metrics.StreamEvents(stream.ProviderName, "skipped", count);
+        metrics.Dropped(StrongMetrics.StreamEvent, count);
         checkup.Count(StreamWatches.Skipped, stream.ProviderName, $"{reason.TrimEnd('.')} (stream {stream})");
         LogSkipped(logger, count, stream, reason);
+    }
+
+    public void OnBacklog(QualifiedStreamId stream, double fill)
+    {
+        if (fill > 0) metrics.StreamBacklogs[stream] = fill;
+        else metrics.StreamBacklogs.TryRemove(stream, out _);
     }
 
     public void OnStuck(QualifiedStreamId stream, string what, Exception error)

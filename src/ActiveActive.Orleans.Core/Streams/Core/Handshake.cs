@@ -6,6 +6,9 @@ namespace ActiveActive.Silo.Streams;
 /// <param name="Token">Orleans' own object, which the next delivery has to bring.</param>
 internal sealed record Handshake(HandshakeKind Kind, long Position, object Token)
 {
+    /// <summary>Which event of that entry its token names.</summary>
+    public int Event { get; init; }
+
     /// <summary>Where its subscription goes on.</summary>
     /// <param name="current">Where it is.</param>
     /// <param name="start">The start of the log.</param>
@@ -17,7 +20,9 @@ internal sealed record Handshake(HandshakeKind Kind, long Position, object Token
         // Not a token of this log. It must not make the subscriber skip anything.
         _ when Position >= end => current,
         HandshakeKind.Delivered => Math.Max(current, Position + 1),
-        HandshakeKind.Start => Math.Max(start, isImplicit ? Position + 1 : Position),
+
+        // The token may be from the middle of a batch that it has not acknowledged.
+        HandshakeKind.Start => Math.Max(start, isImplicit && Position < current ? Position + 1 : Position),
         _ => current,
     };
 }
