@@ -3,7 +3,7 @@ using ActiveActive.Simulation.Strong;
 namespace ActiveActive.Tests.Simulation;
 
 /// <summary>
-/// Strong state under simulated faults, with S1 to S7 as invariants I1 to I13. Runs a few schedules and the mutants; use the simulation's
+/// Strong state under simulated faults, with S1 to S7 as invariants I1 to I16. Runs a few schedules and the mutants; use the simulation's
 /// command for long runs.
 /// </summary>
 public sealed class StrongSimulationTests
@@ -93,6 +93,20 @@ public sealed class StrongSimulationTests
         }
     }
 
+    /// <summary>S12, S14.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Run_WithGrains_BreaksNoInvariant(bool onlyHandOvers)
+    {
+        ScheduleResult[] results = [.. Enumerable.Range(1, 30)
+            .Select(seed => StrongSimulation.Run(new StrongOptions(seed) { HasGrains = true, OnlyHandOvers = onlyHandOvers }))];
+
+        Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
+        Assert.InRange(results.Sum(r => r.Holds), 100, int.MaxValue);
+        Assert.InRange(results.Sum(r => r.Acknowledged), 2_000, int.MaxValue);
+    }
+
     [Fact]
     public void Run_WithCells_BreaksNoInvariant()
     {
@@ -148,6 +162,8 @@ public sealed class StrongSimulationTests
         { Mutant.InstallOfIncompleteCopy, 50 },
         { Mutant.LatePartPutsCellBack, 200 },
         { Mutant.TakeOverKeepsThirdSiteUnasked, 100 },
+        { Mutant.ActivationOutlivesHold, 100 },
+        { Mutant.DepartureEndsBeforeHandOver, 100 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
@@ -162,6 +178,7 @@ public sealed class StrongSimulationTests
                 Mutant.NoFence => Sleepy(seed, mutant),
                 Mutant.TakeOverUnasked => new StrongOptions(seed, mutant) { TakeOversByHand = true },
                 Mutant.TakeOverKeepsThirdSiteUnasked => new StrongOptions(seed, mutant) { Sites = 3 },
+                >= Mutant.ActivationOutlivesHold => new StrongOptions(seed, mutant) { HasGrains = true },
                 >= Mutant.PatchOnWrongBase => WithCells(seed, mutant),
                 _ => new StrongOptions(seed, mutant) { ArbiterForgets = mutant == Mutant.FenceWithoutNonce },
             }).Violation)

@@ -9,6 +9,7 @@ namespace ActiveActive.Simulation.Strong;
 internal sealed class FaultPlan(StrongSimulation simulation)
 {
     private readonly World _world = simulation.World;
+    private SimulatedSilo? _leaving;
 
     public void Begin() => _world.At(_world.Between(3_000, 6_000), Next);
 
@@ -25,6 +26,12 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         if (simulation.Options.OnlyWritesAreTorn)
         {
             HolderOr(site)?.KillWithinNextWrite();
+            return;
+        }
+
+        if (simulation.Options.OnlyHandOvers)
+        {
+            Move(site);
             return;
         }
 
@@ -127,6 +134,13 @@ internal sealed class FaultPlan(StrongSimulation simulation)
                 simulation.Arbiter.Forget(_world.Random.Next(1, 6));
                 break;
         }
+    }
+
+    private void Move(SiteId to)
+    {
+        var group = new GroupId(_world.Random.Next(simulation.Options.Groups));
+        if (_leaving is { IsAlive: true } || _world.Chance(0.7)) simulation.Route(group)?.HandOver(group, to);
+        else (_leaving = simulation.Route(group))?.Leave();
     }
 
     private void InjectIntoOneOfSeveral(SiteId site, int number)

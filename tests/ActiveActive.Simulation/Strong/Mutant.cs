@@ -88,4 +88,10 @@ public enum Mutant
 
     /// <summary>A takeover counts a third site's store as in sync although it had left the set. Needs three sites, and no cells.</summary>
     TakeOverKeepsThirdSiteUnasked,
+
+    /// <summary>A grain goes on under its silo's next hold. This and the next need <see cref="StrongOptions.HasGrains"/>.</summary>
+    ActivationOutlivesHold,
+
+    /// <summary>Grains are let in again once the last has deactivated.</summary>
+    DepartureEndsBeforeHandOver,
 }

@@ -30,7 +30,11 @@ internal sealed class SimulatedSilo
         _rate = 1 + (((_world.Random.NextDouble() * 2) - 1) * simulation.Timings.DriftRate);
         _offset = _world.Between(0, 1_000_000);
         _ownership = new SiloOwnership(
-            new SiloIncarnation(site, name, $"{name}.{run}"), simulation.Sites, simulation.TimingsOf(site), simulation.Limits);
+            new SiloIncarnation(site, name, $"{name}.{run}"), simulation.Sites, simulation.TimingsOf(site), simulation.Limits)
+        {
+            AsksToRebalance = simulation.Options.HasGrains,
+        };
+        Grains = simulation.Options.HasGrains ? new(simulation, this) : null;
         _mutations = new ArbiterMutations(simulation, site, name);
         _world.At(_world.Between(0, 200), Tick);
     }
@@ -44,6 +48,8 @@ internal sealed class SimulatedSilo
     public bool IsPaused { get; private set; }
 
     public SiloOwnership Ownership => _ownership;
+
+    public SimulatedGrains? Grains { get; }
 
     /// <summary>This process's monotonic clock, at this instant.</summary>
     public MonotonicTime Now => new(TimeSpan.FromMicroseconds(_offset + (_rate * _world.Now)));
@@ -95,24 +101,31 @@ internal sealed class SimulatedSilo
 
     public void HandOver(GroupId group, SiteId site) => Run(() =>
     {
-        var isBegun = _ownership.HandOver(group, site, MachineNow);
+        Grains?.HandOver(group, site);
+        var isBegun = Grains is not null || _ownership.HandOver(group, site, MachineNow);
         _world.Note("hand-over", group.Value, () => $"{group} {_ownership.Self} to {site}: {isBegun}");
     });
 
     public void Leave() => Run(() =>
     {
         _world.Note("leaves", 0, _ownership.Self.ToString);
-        _ownership.Leave(MachineNow);
+        if (Grains is null) _ownership.Leave(MachineNow);
+        else Grains.Leave();
     });
 
     /// <summary>A client's request as it arrives.</summary>
     public void Take(ClientRequest request) => Run(() =>
     {
-        if (!_hosted.TryGetValue(request.Group, out var hosted) || !WouldRead(request.Group))
-        {
-            Answer(request, new ClientAnswer(RecordedOutcome.NotApplied, default));
-            return;
-        }
+        if (Grains is not null) Grains.Take(request);
+        else if (WouldRead(request.Group)) Serve(request);
+        else Refuse(request);
+    });
+
+    public void Refuse(ClientRequest request) => Answer(request, new ClientAnswer(RecordedOutcome.NotApplied, default));
+
+    public void Serve(ClientRequest request)
+    {
+        var hosted = _hosted[request.Group];
 
         if (request.Kind == OperationKind.Read)
         {
@@ -122,7 +135,7 @@ internal sealed class SimulatedSilo
         }
 
         Write(hosted, request);
-    });
+    }
 
     /// <summary>The time given to the state machine; only a mutant makes it differ from the clock.</summary>
     public MonotonicTime MachineNow => Now - _clockShift;
@@ -213,8 +226,14 @@ internal sealed class SimulatedSilo
         switch (output)
         {
             case ReadOwnership read:
-                _simulation.Arbiter.Read(
-                    Site, answer => Run(() => _ownership.OnRead(read.Request, _mutations.Doctor(answer), MachineNow)));
+                _simulation.Arbiter.Read(Site, answer => Run(() =>
+                {
+                    _ownership.OnRead(read.Request, _mutations.Doctor(answer), MachineNow);
+                    Grains?.OnListed();
+                }));
+                break;
+            case RebalanceGroup wanted:
+                Grains!.HandOver(wanted.Group, Site);
                 break;
             case CommitOwnership commit:
                 Commit(commit);

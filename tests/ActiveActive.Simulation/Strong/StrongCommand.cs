@@ -11,6 +11,8 @@ internal static class StrongCommand
         var mutant = new Option<Mutant>("--mutant") { Description = "A mistake to plant." };
         var forgets = new Option<bool>("--arbiter-forgets") { Description = "The arbiter may lose its last transactions." };
         var cells = new Option<bool>("--cells") { Description = "Cells, patches, records, copies and forced takeovers." };
+        var grains = new Option<bool>("--grains") { Description = "Calls pass admission, and grains deactivate before a handover." };
+        var planned = new Option<bool>("--only-handovers") { Description = "Nothing fails, so with --grains no call may be refused." };
         var silos = ScheduleOptions.Silos();
         var sites = ScheduleOptions.Sites();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
@@ -19,7 +21,7 @@ internal static class StrongCommand
         var trace = ScheduleOptions.Trace();
         var command = new Command(
             "strong", "Strong state: ownership, fencing, synchronous replication.") { seed, schedules, seconds, silos, groups, mutant,
-            forgets, cells, sites, stores, workers, trace };
+            forgets, cells, grains, planned, sites, stores, workers, trace };
         command.SetAction(result =>
         {
             var options = new StrongOptions(result.GetValue(seed), result.GetValue(mutant))
@@ -31,6 +33,7 @@ internal static class StrongCommand
                 ArbiterForgets = result.GetValue(forgets),
                 HasCells = result.GetValue(cells),
                 Trace = result.GetValue(trace),
+                HasGrains = result.GetValue(grains), OnlyHandOvers = result.GetValue(planned),
             };
             if (!options.Trace) return Run(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
             var outcome = StrongSimulation.Run(options);

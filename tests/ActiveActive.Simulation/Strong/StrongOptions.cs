@@ -52,6 +52,12 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// </summary>
     public bool HasCells { get; init; }
 
+    /// <summary>Calls pass the product's admission, and grains deactivate before a handover.</summary>
+    public bool HasGrains { get; init; }
+
+    /// <summary>Nothing fails: groups are handed over, and silos stop one at a time. Then no call may be refused (S12).</summary>
+    public bool OnlyHandOvers { get; init; }
+
     /// <summary>Keeps the events as text.</summary>
     public bool Trace { get; init; }
 }

@@ -23,7 +23,7 @@ public sealed class StrongSimulation
     {
         Options = options;
         Sites = [.. Enumerable.Range('a', options.Sites).Select(letter => SiteId.Parse($"{(char)letter}"))];
-        World = new World(options.Seed, options.Trace);
+        World = new World(options.Seed, options.Trace) { IsCalm = options.OnlyHandOvers };
         Timings = new LeaseTimings
         {
             // A small margin exposes more bugs; it is legal as long as the timings validate.

@@ -205,6 +205,22 @@ public sealed class SiteLinkCallTests
         await held.WaitAsync(Limit);
     }
 
+    /// <summary>S26.</summary>
+    [Fact]
+    public async Task Call_OfAStoreWhileBothEndsAreFull_IsAnswered()
+    {
+        var handler = new ScriptedHandler { Blocks = true };
+        await using var pair = await LinkPair.StartAsync(
+            o => o.MaxCallsInFlight = o.MaxCallsHandled = 1, s => s.AddSiteLinkHandler<EchoHandler>(StoreTraffic.Requests).Add(handler));
+        var held = pair.Peer.CallAsync("test", new byte[1], Deadline).AsTask();
+        await handler.Entered.Task.WaitAsync(Limit);
+
+        Assert.Equal(7, (await pair.Peer.CallAsync(StoreTraffic.Requests, new byte[7], Deadline)).Length);
+
+        handler.Release.TrySetResult();
+        await held.WaitAsync(Limit);
+    }
+
     [Fact]
     public async Task Call_QueueIsFull_FailsAtOnceAsNotApplied()
     {

@@ -84,8 +84,8 @@ internal sealed class Departure
         if (_sealedAt is { } at) return now - at < _patience / 2 ? DepartureStep.GoOn : DepartureStep.CutOff;
 
         var stalled = now - _advancedAt;
+        if (IsOptional && stalled >= _patience / 2) return DepartureStep.Stay;
         _isFirm = stalled >= _patience / 2;
-        if (_isFirm && IsOptional) return DepartureStep.Stay;
 
         // A long call that keeps writing gets longer, but the groups' other callers cannot wait for ever.
         if (stalled >= _patience && (now - _wroteAt >= _patience / 2 || stalled >= 3 * _patience))

@@ -49,7 +49,8 @@ public sealed class WeekJudge(JudgeOptions options, params IReadOnlyCollection<C
         if (ours.Count == 0) return null; // whatever plain Orleans does
 
         var plain = await RunAsync(new PlainWeek(), week);
-        Finding[] faults = [.. ours.Where(fault => !plain.ContainsKey(fault.Key)).OrderBy(fault => fault.Key).Select(fault => fault.Value)];
+        Finding[] faults = [.. ours.Where(fault => WeekRun.IsDay(fault.Key) || !plain.ContainsKey(fault.Key))
+            .OrderBy(fault => fault.Key).Select(fault => fault.Value)];
         _excused += ours.Count - faults.Length;
         return faults is [] ? null : new(faults[0].Kind + (isTight ? ", with a tenth of the bounds" : ""), Describe(faults));
     }

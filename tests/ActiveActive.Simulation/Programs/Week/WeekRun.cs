@@ -11,6 +11,8 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
 {
     private readonly ConcurrentDictionary<string, Finding> _faults = [];
 
+    public static bool IsDay(string key) => !key.Contains('/', StringComparison.Ordinal);
+
     /// <returns>What went wrong, by the key of the grain or the name of the day.</returns>
     public async Task<IReadOnlyDictionary<string, Finding>> RunAsync(Tree<Chore> week)
     {

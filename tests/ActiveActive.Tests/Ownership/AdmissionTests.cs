@@ -1,0 +1,184 @@
+using ActiveActive.Protocol.Ownership;
+using static ActiveActive.Tests.Ownership.OwnershipBench;
+
+namespace ActiveActive.Tests.Ownership;
+
+/// <summary>S12, S14, S26: the orders in which a call can meet a handover, scripted step by step.</summary>
+public sealed class AdmissionTests
+{
+    private const long Since = 1_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly GrainId Leaving = GrainId.Create("test", "leaving");
+    private static readonly GrainId Other = GrainId.Create("test", "other");
+    private static readonly CallFacts Earlier = new(Other, Caller.Silo) { WorkBegan = Since - 1 };
+    private static readonly CallFacts Later = new(Other, Caller.Silo) { WorkBegan = Since + 1 };
+
+    private readonly GroupAdmission _group = new(Group, TimeSpan.FromSeconds(2));
+    private OwnershipBench _silo = Serving(WithPeer());
+
+    [Fact]
+    public void Race_GroupArrivesWhileARelayAsksWhereItIs_TheCallGoesToTheGrain()
+    {
+        _silo = new(Self, NewArbiter());
+        Assert.Equal(RulingKind.ReadArbiter, AtRelay(Later).Kind);
+
+        _silo.Run(TimeSpan.FromSeconds(1));
+
+        var ruling = AtRelay(Later with { Listings = 2 });
+        Assert.Equal((RulingKind.Redirect, Self, ActivationFate.Ends), (ruling.Kind, ruling.Location!.Holder, ruling.Fate));
+    }
+
+    [Fact]
+    public void Race_SuccessorFencesBeforeTheArbiterAnswers_TheCallWaitsAndIsForwarded()
+    {
+        Assert.Equal(DepartureStep.Done, Look(Depart(active: 0), 0));
+        Assert.True(_silo.Ownership.HandOver(Group, B, _silo.Now));
+        _silo.Step(TimeSpan.FromMilliseconds(100));
+        var commit = _silo.TakeCommit();
+        var applied = _silo.Arbiter.Apply(commit.Transaction);
+
+        _silo.Fence();
+        Assert.Equal(RulingKind.Wait, AtRelay(Earlier).Kind);
+
+        _silo.Answer(commit, applied);
+        Assert.Equal((RulingKind.Forward, B), (AtRelay(Earlier).Kind, AtRelay(Earlier).Location!.Holder!.Site));
+    }
+
+    [Fact]
+    public void Race_LeavingGrainWaitsForOneWhoseLaterCallWaitsForTheGroup_ThatCallIsServed()
+    {
+        var departure = Depart(active: 1);
+        Assert.Equal(RulingKind.Wait, AtRelay(Later).Kind);
+
+        GetStuck(departure);
+
+        Assert.Equal(ActivationFate.Ends, AtRelay(Later).Fate);
+        Assert.True(_group.TryActivate(_silo.Ownership, Other));
+        Assert.False(departure.Releases(Other, isQuiet: true));
+        Assert.Equal(RulingKind.Serve, AtGrain(Later));
+        Assert.True(departure.Releases(Other, isQuiet: true));
+    }
+
+    [Fact]
+    public void Race_ReentrantGrainWaitsForOneThatCallsItLater_ThatCallIsServed()
+    {
+        var (departure, back) = (Depart(active: 1), Later with { Grain = Leaving });
+        Assert.Equal(RulingKind.Redirect, AtGrain(back, running: 1));
+
+        GetStuck(departure);
+
+        Assert.Equal(RulingKind.ServeAside, AtGrain(back, running: 1));
+    }
+
+    [Fact]
+    public void Race_StoppingSilosGrainCallsAGroupWithoutGrains_IsServedUntilAllHaveLeft()
+    {
+        var busy = new GroupAdmission(new(1), Patience);
+        Assert.True(busy.TryBeginTick());
+        var departure = new Departure([_group, busy], Since, _silo.Now, Patience);
+        Assert.Equal(DepartureStep.GoOn, Look(departure, 100));
+        Assert.Equal(ActivationFate.Ends, AtRelay(Earlier).Fate);
+
+        busy.OnEnded();
+
+        Assert.Equal(DepartureStep.Done, Look(departure, 0));
+        Assert.Equal(RulingKind.Wait, AtRelay(Earlier).Kind);
+        Assert.False(_group.TryActivate(_silo.Ownership, Other));
+    }
+
+    [Fact]
+    public void Race_OwnerHandsOverAndStopsBeforeThisSiloHearsOfIt_TheCallIsSentAgain()
+    {
+        _silo.Ownership.HandOver(Group, B, _silo.Now);
+        _silo.Run(TimeSpan.FromMilliseconds(200));
+        var unsent = Later with { Unreached = AtRelay(Later).Location!.Epoch };
+        Assert.Equal(RulingKind.ReadArbiter, AtRelay(unsent with { Listings = 1 }).Kind);
+        Assert.Equal(RulingKind.Refuse, AtRelay(unsent with { Listings = 2 }).Kind);
+        Assert.Equal(RulingKind.Keep, AtRelay(unsent with { Caller = Caller.Nobody }).Kind);
+
+        _group.Learn(A, "a-2", _silo.Record.Epoch.Next);
+
+        Assert.Equal((RulingKind.Redirect, ActivationFate.Migrates), (AtRelay(unsent).Kind, AtRelay(unsent).Fate));
+    }
+
+    [Fact]
+    public void Call_ThatNobodyAwaits_FollowsItsGrain()
+    {
+        Depart(active: 1);
+
+        Assert.Equal(RulingKind.Keep, AtGrain(new(Other, Caller.Nobody)));
+        Assert.Null(_group.Destination(_silo.Ownership, _silo.Now));
+        Assert.Equal(RulingKind.Redirect, AtGrain(Earlier with { IsFromItself = true }));
+        Assert.Equal(RulingKind.Serve, AtGrain(Earlier with { IsFromItself = true }, running: 1));
+    }
+
+    [Fact]
+    public void Call_LeaseHasRunOutUnnoticed_IsRefused()
+    {
+        _silo.Sleep(_silo.Timings.Duration);
+
+        Assert.Equal(RulingKind.Refuse, AtGrain(Later));
+    }
+
+    [Fact]
+    public void Departure_GrainsKeepLeaving_GoesOnUntilTheyStop()
+    {
+        var departure = Depart(active: 100);
+        for (var left = 100; left > 1; left--)
+        {
+            _group.OnEnded();
+            Assert.Equal(DepartureStep.GoOn, Look(departure, 1_900));
+        }
+
+        Assert.Equal(DepartureStep.CutOff, Look(departure, 2_000));
+    }
+
+    [Fact]
+    public void Departure_ALongCallKeepsWriting_WaitsThreeTimesAsLong()
+    {
+        var departure = Depart(active: 1);
+
+        Assert.Equal(12, Enumerable.Range(0, 100).First(look => Look(departure, 500, committed: look) == DepartureStep.CutOff));
+    }
+
+    [Fact]
+    public void Departure_IsOptional_CutsNothingOff()
+    {
+        var departure = Depart(active: 1, isOptional: true);
+
+        Assert.Equal([DepartureStep.GoOn, DepartureStep.Stay], [Look(departure, 0), Look(departure, 1_000)]);
+        Assert.False(departure.Releases(Leaving, isQuiet: false));
+    }
+
+    private static Protocol.Arbiter.ArbiterRegister WithPeer()
+    {
+        var arbiter = NewArbiter();
+        PutSession(arbiter, B, "b-1", new("n2", 1, false));
+        return arbiter;
+    }
+
+    private Departure Depart(int active, bool isOptional = false)
+    {
+        for (var i = 0; i < active; i++) Assert.True(_group.TryActivate(_silo.Ownership, Leaving));
+        return new([_group], Since, _silo.Now, Patience) { IsOptional = isOptional };
+    }
+
+    private void GetStuck(Departure departure)
+    {
+        Look(departure, 100, waiting: Leaving);
+        Assert.False(departure.IsOpen);
+        Look(departure, 100, waiting: Leaving);
+    }
+
+    private DepartureStep Look(Departure departure, int afterMilliseconds, long committed = 0, params GrainId[] waiting)
+    {
+        _silo.Sleep(TimeSpan.FromMilliseconds(afterMilliseconds));
+        return departure.Look(_silo.Now, _group.Busy, committed, waiting);
+    }
+
+    private Ruling AtRelay(CallFacts call) => _group.Decide(_silo.Ownership, _silo.Now, call, new(Holder: null));
+
+    private RulingKind AtGrain(CallFacts call, int running = 0) =>
+        _group.Decide(_silo.Ownership, _silo.Now, call, new(_silo.Holder, running, WaitsForOthers: running > 0)).Kind;
+}
