@@ -132,6 +132,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     /// <summary>Lets time pass.</summary>
     public void Tick() => Step(now =>
     {
+        _requests.Busy.TellHolders();
         _ownership.Tick(now);
         foreach (var held in _held.Values) held.Trim(now, Options);
         foreach (var tidier in _tidiers) tidier.Tick(now);

@@ -15,6 +15,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
 
     private readonly CancellationTokenSource _stopping = new();
 
+    public BusyStores Busy { get; } = new(engine);
+
     public async Task ReadAsync(SiloOwnership ownership, long request)
     {
         using var deadline = Deadline();
@@ -73,7 +75,9 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
 
     private async Task ProbeAsync(IStrongStore store, SiloOwnership ownership, MonotonicTime sentAt)
     {
-        using var deadline = Deadline();
+        // A busy store's answer keeps the lease for as long as it is fresh.
+        var timings = engine.Options.Timings;
+        using var deadline = Deadline(timings.StoreFreshness > timings.ArbiterTimeout ? timings.StoreFreshness : null);
         try
         {
             var incarnation = await store.ProbeAsync(engine.Silo, deadline.Token).ConfigureAwait(false);
@@ -98,6 +102,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
                     site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false),
                 StoreRequestKind.Fence => await engine.Stores.FenceAsync(
                     held.Group, request, InSync(), engine.Now.SinceStart < Starting, held.OwnershipLost).ConfigureAwait(false),
+                _ when BusyStores.Takes(held, site, request) => await Busy.WriteAsync(held, site, request).ConfigureAwait(false),
                 _ => await engine.Stores.ExecuteAsync(site, held.Group, request, held.OwnershipLost).ConfigureAwait(false),
             };
             if (reply is null) return;
@@ -167,10 +172,10 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         else LogStoreFailed(logger, error, site, what);
     }
 
-    private CancellationTokenSource Deadline()
+    private CancellationTokenSource Deadline(TimeSpan? limit = null)
     {
         var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        deadline.CancelAfter(engine.Options.Timings.ArbiterTimeout);
+        deadline.CancelAfter(limit ?? engine.Options.Timings.ArbiterTimeout);
         return deadline;
     }
 

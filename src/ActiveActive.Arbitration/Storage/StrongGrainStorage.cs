@@ -86,7 +86,8 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         if (services.GetService<IStateKinds>() is { } kinds) await kinds.RequireSharedAsync(grain, state);
         var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
         var record = await records.ReadAsync(cell);
-        if (record.Bytes.IsEmpty && Former is not null && await Former.ReadAsync<T>(provider, state, grain) is { } found)
+        if (record.Bytes.IsEmpty && Former is not null
+            && await Runtime.Engine.Windows.ImportAsync(() => Former.ReadAsync<T>(provider, state, grain)) is { } found)
             record = await records.SeedAsync(cell, forms.Encode(found.State));
         own?.Records?.Imported.Add(state);
         return record;

@@ -3,7 +3,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Starts a burst of work no faster than the thread pool gets through it: a few pieces each time that the pool's queue has gone round.
+/// Starts a burst of work no faster than the thread pool gets through it: so many pieces each time that the pool's queue has gone round.
 /// Leases, membership and the stores' answers wait in that queue too. Thread-safe.
 /// </summary>
 /// <remarks>It limits starts, not what is running, so work that waits for other work cannot deadlock here. Each sender has a line, and
@@ -13,10 +13,8 @@ internal sealed class Pacer : IThreadPoolWorkItem
     /// <summary>The line of grains that are told to deactivate.</summary>
     public static readonly GrainId Deactivations = GrainId.Create("aa.pacer", "deactivations");
 
-    private static readonly int PerRound = 16 * Environment.ProcessorCount;
-
-    /// <summary>So many start at once before it counts as a burst.</summary>
-    private static readonly int Unpaced = 8 * PerRound;
+    /// <summary>The same with and without a backlog, or a steady load that has once fallen behind would never catch up.</summary>
+    private static readonly int PerRound = 64 * Environment.ProcessorCount;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<GrainId, Queue<TaskCompletionSource>> _lines = [];
@@ -32,9 +30,9 @@ internal sealed class Pacer : IThreadPoolWorkItem
     {
         if (Waiting > 0) return false;
         var started = Interlocked.Increment(ref _started);
-        if (started == Unpaced / 2)
+        if (started == PerRound / 2)
             lock (_gate) QueueRound();
-        return started <= Unpaced;
+        return started <= PerRound;
     }
 
     /// <summary>Starts a piece when its turn has come, in its grain's turns if it has any.</summary>

@@ -23,15 +23,33 @@ internal sealed class StoreWindows(StrongStateOptions options, WaitingWork bound
     /// <summary>An idle group sends so little at once, whatever the others wait for: it may be a store that it does not use.</summary>
     private const int TinyBytes = 2 << 10;
 
-    private readonly Window _small = new(4096, SiloBytes, "the stores");
+    /// <summary>Each answer sets an activation going.</summary>
+    private static readonly int ReadsAtOnce = Math.Clamp(32 * Environment.ProcessorCount, 64, 512);
+
+    private readonly Window _small = new(1024, SiloBytes, "the stores");
     private readonly Window _large = new(MostLarge, Math.Min(SiloBytes, options.MaxStateBytes), "the stores");
     private readonly Window[] _groups = [.. Enumerable.Range(0, options.Groups).Select(group => new Window(
         Math.Min(options.MaxUncommittedEntries, MostOfAGroup), options.MaxUncommittedBytes,
         $"the log of group {group} (StrongStateOptions.MaxUncommittedEntries, MaxUncommittedBytes)"))];
 
-    private readonly Window[] _reads = [.. Enumerable.Range(0, StoreLayout.MostStores).Select(_ => new Window(128, 0, "a read of the store"))];
+    private readonly Window[] _reads = [.. Enumerable.Range(0, StoreLayout.MostStores).Select(_ => new Window(ReadsAtOnce, 0, "a read of the store"))];
 
-    public int WaitingReads => _reads.Sum(store => store.Waiting);
+    private readonly Window _imports = new(ReadsAtOnce, 0, "an import");
+
+    public int WaitingReads => _reads.Sum(store => store.Waiting) + _imports.Waiting;
+
+    /// <summary>Looks in its turn for what a provider stored before. Every new grain does.</summary>
+    /// <remarks>A slow one makes way after a while: the provider may be calling a grain that waits here.</remarks>
+    /// <exception cref="OverloadedException">See <see cref="Window.EnterAsync"/>.</exception>
+    public async Task<T> ImportAsync<T>(Func<Task<T>> read)
+    {
+        await _imports.EnterAsync(0, bounds);
+        Task<T> reading;
+        using (new Room(0, _imports))
+            await ((Task)(reading = read())).WaitAsync(TimeSpan.FromSeconds(1), bounds.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await reading.ConfigureAwait(false);
+    }
 
     /// <summary>Waits until an entry may be submitted. No group has more than its own window in the silo's queue, which keeps that fair.
     /// </summary>

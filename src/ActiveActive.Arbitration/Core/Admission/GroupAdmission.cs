@@ -94,19 +94,28 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     private Ruling Elsewhere(SiloOwnership silo, MonotonicTime now, in CallFacts call, bool isRelay)
     {
         var (location, fate) = (Locate(silo, now), isRelay ? ActivationFate.Stays : ActivationFate.Ends);
-        var mayAsk = call.Listings == 0 && call.Caller != Caller.Nobody && !silo.HasEnded;
+        var mayAsk = call.Caller != Caller.Nobody && !silo.HasEnded;
         if (location.Holder is not { } owner)
-            // A silo that has just started takes calls before the arbiter's first answer.
-            return mayAsk && (location.Whereabouts != GroupWhereabouts.ArbiterSilent || silo.HeardAt == MonotonicTime.Never)
+            return mayAsk && MayHaveOwnerSoon(silo, now, call, location)
                 ? new(RulingKind.ReadArbiter, location, fate)
                 : Answer(call, RulingKind.Refuse, location, fate);
 
-        if (owner.Site != silo.Self.Site) return new(InOtherSite(call, location.Epoch, mayAsk: !silo.HasEnded), location, fate);
+        if (owner.Site != silo.Self.Site) return new(InOtherSite(call, location.Epoch, mayAsk), location, fate);
         if (owner.Silo != silo.Self.Silo) return Answer(call, RulingKind.Redirect, location, isRelay ? ActivationFate.Migrates : fate);
 
         // Another silo has said that the group is here before the arbiter's listing does.
-        return mayAsk ? new(RulingKind.ReadArbiter, location, fate) : Answer(call, RulingKind.Redirect, location, fate);
+        return mayAsk && call.Listings == 0
+            ? new(RulingKind.ReadArbiter, location, fate)
+            : Answer(call, RulingKind.Redirect, location, fate);
     }
+
+    private bool MayHaveOwnerSoon(SiloOwnership silo, MonotonicTime now, in CallFacts call, GroupLocation location) =>
+        location.Whereabouts == GroupWhereabouts.ArbiterSilent
+            // A silo that has just started takes calls before the arbiter's first answer.
+            ? call.Listings == 0 && silo.HeardAt == MonotonicTime.Never
+
+            // A group may be handed to a silo just as that leaves. The next one takes it without waiting for a lease.
+            : call.Listings == 0 || (call.Waited < servingWait && now - silo.HolderEndedAt(group) < servingWait);
 
     /// <summary>A call is forwarded at most once.</summary>
     private static RulingKind InOtherSite(in CallFacts call, Epoch epoch, bool mayAsk) => call switch

@@ -24,7 +24,8 @@ public sealed partial class GroupHolder
         foreach (var member in _members.Values)
         {
             if (member == own || !IsSentTo(member)) continue;
-            while (member.Sent < reach && member.UnderWay < MostUnderWay(member)) SendAppend(member, AppendTo(member, reach), now);
+            while (member.Sent < reach && member.UnderWay < MostUnderWay(member) && !member.IsBehind(now, _timings))
+                SendAppend(member, AppendTo(member, reach), now);
             AwaitIfTrailing(member, now);
         }
 

@@ -180,6 +180,9 @@ public sealed partial class GroupHolder
         Pump(now);
     }
 
+    /// <summary>A store that has an append of this holder in hand has written for another: it is busy, not silent.</summary>
+    internal void OnStoreBusy(SiteId site, MonotonicTime at) => _members[site].OnBusy(at, _timings.BusyPatience - _timings.PeerSilence);
+
     /// <summary>Takes a store's answer.</summary>
     /// <param name="site">Whose store.</param>
     /// <param name="request">The request it answers; any earlier one is as good.</param>

@@ -7,6 +7,7 @@ internal sealed class HolderMember(SiteId site)
     private const int MostDoublings = 5;
 
     private readonly List<SentAppend> _underWay = [];
+    private MonotonicTime _owesSince;
     private int _repeats;
     private int _failedCopies;
 
@@ -62,12 +63,15 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>Not before this instant.</summary>
     public MonotonicTime NextAttemptAt { get; set; } = MonotonicTime.Never;
 
+    /// <summary>Whether it has had an append in hand for long. Further entries then wait, and go together.</summary>
+    public bool IsBehind(MonotonicTime now, LeaseTimings timings) => _underWay is [var oldest, ..] && now - oldest.At > timings.ResendEvery;
+
     /// <summary>Records a sent append.</summary>
     public void OnSent(StoreRequest request, MonotonicTime now)
     {
         if (_underWay.Count == 0) QuietSince = now;
-        WaitingSince ??= now;
-        _underWay.Add(new(request, FollowsUnconfirmed: request.After > Confirmed));
+        if (WaitingSince is null) WaitingSince = _owesSince = now;
+        _underWay.Add(new(request, FollowsUnconfirmed: request.After > Confirmed, now));
     }
 
     /// <summary>Everything up to a position is durable there: any such answer acknowledges all appends up to it.</summary>
@@ -79,6 +83,7 @@ internal sealed class HolderMember(SiteId site)
         _underWay.RemoveAll(sent => sent.Request.Last <= place);
         QuietSince = now;
         WaitingSince = _underWay.Count == 0 ? null : now;
+        _owesSince = now;
     }
 
     /// <summary>The resend timeout. It grows each time, or a slow store would get ever more to do.</summary>
@@ -100,7 +105,16 @@ internal sealed class HolderMember(SiteId site)
     {
         QuietSince += absence;
         StageSince += absence;
+        _owesSince += absence;
         if (WaitingSince is { } since) WaitingSince = since + absence;
+    }
+
+    /// <summary>It has answered another group at that time. That puts off resends and its removal, up to a limit.</summary>
+    public void OnBusy(MonotonicTime at, TimeSpan longest)
+    {
+        if (WaitingSince is not { } since || at <= since || at - _owesSince > longest) return;
+        WaitingSince = at;
+        if (at > QuietSince) QuietSince = at;
     }
 
     /// <summary>It is in the recorded set.</summary>
@@ -143,7 +157,7 @@ internal sealed class HolderMember(SiteId site)
         _repeats = 0;
     }
 
-    private sealed record SentAppend(StoreRequest Request, bool FollowsUnconfirmed);
+    private sealed record SentAppend(StoreRequest Request, bool FollowsUnconfirmed, MonotonicTime At);
 }
 
 /// <summary>How far a store's join has come.</summary>

@@ -62,6 +62,9 @@ public sealed class LeaseTimings
     /// </summary>
     public TimeSpan ForgetSilosAfter { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>In place of <see cref="PeerSilence"/> for a store that keeps answering other groups.</summary>
+    internal TimeSpan BusyPatience => 5 * PeerSilence;
+
     /// <summary>How long the holder may act on a renewal, counted from the instant it was <em>sent</em>: D(1-r) - margin.</summary>
     public TimeSpan HolderSpan => (Duration * (1 - DriftRate)) - Margin;
 

@@ -113,6 +113,12 @@ public sealed partial class SiloOwnership
     public bool IsLive(SiloIncarnation silo, MonotonicTime now) =>
         _view.Session(silo.Site, silo.Silo) is { } session && session.Record.Nonce == silo.Nonce && session.IsLive(now, _timings);
 
+    /// <summary>When the session of a group's recorded holder was first seen to be over; null if it is not.</summary>
+    internal MonotonicTime? HolderEndedAt(GroupId group) =>
+        _view.Find(group)?.Holder is not { } holder || _view.Session(holder.Site, holder.Silo) is not { } session ? null
+        : session.Record.IsTombstone ? session.SeenAt
+        : session.Record.Nonce != holder.Nonce ? session.FirstSeenAt : null;
+
     /// <summary>Sites with a known silo; with <paramref name="now"/>, only those with a silo live at that time.</summary>
     internal IReadOnlyList<SiteId> SitesWithSilos(MonotonicTime? now = null) =>
         [.. _view.Sessions.Where(s => now is not { } at || s.IsLive(at, _timings)).Select(s => s.Site).Distinct().Order()];
