@@ -18,6 +18,10 @@ internal static class TransactionCalls
     /// <summary>Whether it becomes part of its caller's transaction, if there is one.</summary>
     public static bool Joins(IInvokable request) => request is TransactionRequestBase { IsAmbientTransactionSuppressed: false };
 
+    /// <summary>Whether others may be waiting for the transaction that makes a call. Such a call waits for nobody.</summary>
+    public static bool HoldsLocks(IInvokable request) =>
+        IsOfProtocol(request) || (Joins(request) && TransactionContext.GetTransactionInfo() is not null);
+
     /// <summary>A rejection does not carry the call's transaction, so Orleans would count the call as still running, and abort.</summary>
     public static void CountAsAnswered(IInvokable request)
     {

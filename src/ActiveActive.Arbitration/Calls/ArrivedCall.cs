@@ -10,7 +10,8 @@ namespace ActiveActive.Arbitration;
 /// <param name="Caller">Who waits for it.</param>
 /// <param name="Resent">For a one-way call, how often a silo has sent it again.</param>
 /// <param name="IsCalledBack">Whether it has passed the grain's queue (<see cref="CallCycles"/>).</param>
-internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, Caller Caller, int Resent, bool IsCalledBack)
+internal readonly record struct ArrivedCall(
+    IIncomingGrainCallContext Context, IRequest Request, Caller Caller, int Resent, bool IsCalledBack)
 {
     public const string ResentKey = "aa.strong.resent";
 

@@ -71,7 +71,8 @@ internal sealed partial class OneWayCalls(
     {
         while (!runtime.Stop.IsOver && Next(group, line) is [var first, ..] some)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds((1 << Math.Min(2 * first.Value.Resent, 10)) - 1), Engine.Clock).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds((1 << Math.Min(2 * first.Value.Resent, 10)) - 1), Engine.Clock)
+                .ConfigureAwait(false);
             if (Engine.Locator.Reachable(group) is not { } site) await Engine.Locator.WatchAsync(group).ConfigureAwait(false);
             else await Task.WhenAll(some.Select(call => SendAsync(call, site))).ConfigureAwait(false);
         }
@@ -95,7 +96,8 @@ internal sealed partial class OneWayCalls(
         call.Resent++;
         try
         {
-            var answer = await Engine.Pacer.StartAsync(default, () => site == Engine.Site ? SendHere(call) : link.SendOneWayAsync(site, call.Payload))
+            var answer = await Engine.Pacer.StartAsync(
+                default, () => site == Engine.Site ? SendHere(call) : link.SendOneWayAsync(site, call.Payload))
                 .Unwrap().ConfigureAwait(false);
             failure = answer.Exception;
         }
@@ -125,7 +127,8 @@ internal sealed partial class OneWayCalls(
         Engine.Metrics.Dropped(StrongMetrics.OneWayCall, 1);
 
         // They come in bursts, and the metric has them all.
-        if (Interlocked.Increment(ref _lost) is var count && (count <= 100 || count % 1_000 == 0)) LogLost(logger, grain, count, error.Message);
+        if (Interlocked.Increment(ref _lost) is var count && (count <= 100 || count % 1_000 == 0))
+            LogLost(logger, grain, count, error.Message);
     }
 
     private sealed record Kept(GrainId Grain, byte[] Payload)

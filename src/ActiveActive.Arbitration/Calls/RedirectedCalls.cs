@@ -32,7 +32,7 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
 
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        Runtime.Engine.Pacer.TryStart() || HoldsLocks(request)
+        Runtime.Engine.Pacer.TryStart() || TransactionCalls.HoldsLocks(request)
             ? CallAsync<T>(reference, request, options)
             : new(CallInTurnAsync<T>(reference, request, options));
 
@@ -47,17 +47,14 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
-    /// <summary>Others wait for such a call, so it waits for nobody.</summary>
-    private static bool HoldsLocks(IInvokable request) => TransactionCalls.IsOfProtocol(request)
-        || (TransactionCalls.Joins(request) && TransactionContext.GetTransactionInfo() is not null);
-
     private Task<T?> CallInTurnAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var (engine, limit) = (Runtime.Engine, LimitOf(request));
         var (began, sender) = (engine.Now, StrongGroups.IsNotForwarded(reference.GrainId) ? default : Contexts.GrainContext?.GrainId);
         return engine.Pacer.StartAsync(sender ?? default, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
             ? CallAsync<T>(reference, request, options).AsTask()
-            : throw WaitingWork.Refusal($"silo {engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();
+            : throw WaitingWork.Refusal(
+                $"silo {engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();
     }
 
     /// <remarks>Not pooled: most proxies need a task, and this way the state machine is that task.</remarks>
@@ -105,7 +102,8 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
                 if (engine.Now >= until)
                     throw new OwnerUnreachableException($"group {redirect.Group} was still changing owners after {limit}.", redirect);
             }
-            else if (!await WaitForOwnerAsync(reference.GrainId, until - (limit / 10), request.GetCancellationToken()).ConfigureAwait(false))
+            else if (!await WaitForOwnerAsync(reference.GrainId, until - (limit / 10), request.GetCancellationToken())
+                .ConfigureAwait(false))
             {
                 throw refusal.Awaiting(default);
             }
@@ -147,7 +145,8 @@ internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServicePr
     {
         // A call of another site waits there.
         if (refusal is not NotOwnerException owner)
-            return refusal.Awaited == called.GrainId && !StrongGroups.IsNotForwarded(called.GrainId) && !HoldsLocks(request);
+            return refusal.Awaited == called.GrainId && !StrongGroups.IsNotForwarded(called.GrainId)
+                && !TransactionCalls.HoldsLocks(request);
 
         Runtime.Engine.Locator.Learn(owner);
         return owner.Group == Runtime.GroupOf(called.GrainId);

@@ -49,7 +49,8 @@ internal sealed partial class StrongCallHandler(
         var isOneWay = invokable is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0;
         if (call.Kind != CallTarget.Observer) RequestContext.Set(StrongGroups.NotForwarded, call.Target);
         for (var i = 0; i < invokable.GetArgumentCount(); i++)
-            if (invokable.GetArgument(i) is CancellationToken) invokable.SetArgument(i, isOneWay ? CancellationToken.None : cancellationToken);
+            if (invokable.GetArgument(i) is CancellationToken)
+                invokable.SetArgument(i, isOneWay ? CancellationToken.None : cancellationToken);
         Observers.TranslateArguments(invokable, request.From, call.Target);
         var sender = call.Kind == CallTarget.Unstated ? services.GetRequiredService<RedirectedCalls>() : Unfiltered;
         response.Write(Encode(FindMismatch(call, request.From) is { } refusal
@@ -95,7 +96,8 @@ internal sealed partial class StrongCallHandler(
                 // Otherwise the sender keeps it: this silo may be stopping.
                 var (locator, group) = (Runtime.Engine.Locator, Runtime.GroupOf(target.GrainId));
                 if (locator.Reachable(group) != Runtime.Site)
-                    return Response.FromException(locator.Redirect(group) is var why && why is NotOwnerException to ? to.BeforeCall() : why);
+                    return Response.FromException(
+                        locator.Redirect(group) is var why && why is NotOwnerException to ? to.BeforeCall() : why);
             }
 
             // A stopping silo could not activate the relay that would say so.

@@ -49,8 +49,8 @@ internal sealed class StrongIncomingFilter(
     /// <summary>A timer's tick waits for the lease. A refusal would stop the timer: Orleans rearms it only after a tick has run.</summary>
     private static async Task TickAsync(IIncomingGrainCallContext context, StrongActivation activation)
     {
-        if (activation.Lease is not { } lease || await lease.WhenValidAsync())
-            await RunAsync(context, activation, isAwaited: !activation.Group.IsLeaving);
+        if (activation.Lease is not { } lease) await context.Invoke();
+        else if (await lease.WhenValidAsync()) await RunAsync(context, activation, isAwaited: !activation.Group.IsLeaving);
         else context.Result = null;
     }
 
@@ -77,8 +77,9 @@ internal sealed class StrongIncomingFilter(
         var refusal = FailedActivations.RefusalOf(activation);
         while (refusal is null or NotOwnerException)
         {
-            var (ruling, changed) = group.Decide(facts with { Waited = engine.Now - began, IsTurnedAway = refusal is not null }, activation);
-            redirects.CarryOut(ruling.Fate, activation.Context);
+            var (ruling, changed) =
+                group.Decide(facts with { Waited = engine.Now - began, IsTurnedAway = refusal is not null }, activation);
+            StrongRedirects.CarryOut(ruling.Fate, activation);
             switch (ruling.Kind)
             {
                 case RulingKind.Serve or RulingKind.ServeAside:

@@ -12,13 +12,11 @@ internal sealed class StrongRedirects(
     /// <inheritdoc cref="CallFacts.IsBehindOthers"/>
     public bool IsBehindOthers(in ArrivedCall call, GroupId group) => call.Caller == Caller.Nobody && oneWay.Keeps(group);
 
-    public void CarryOut(ActivationFate fate, IGrainContext activation)
+    public static void CarryOut(ActivationFate fate, StrongActivation activation)
     {
-        if (fate == ActivationFate.Ends)
-            activation.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state has changed"));
-
-        // If the holder dies meanwhile, calls waiting for the migration must not hang.
-        if (fate == ActivationFate.Migrates) activation.Migrate([], new CancellationTokenSource(Engine.Options.ServingWait).Token);
+        if (fate == ActivationFate.Stays) return;
+        if (activation.Relay is { } relay) relay.Meet(fate);
+        else activation.Context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state has changed"));
     }
 
     /// <returns>False if the call has certainly not arrived.</returns>
@@ -74,7 +72,8 @@ internal sealed class StrongRedirects(
         var (context, told) = (call.Context, refusal.ForCallers());
         if (refusal is not NotOwnerException) Engine.Metrics.Refused(1);
         if (call.Caller == Caller.Nobody && CallEffects.InvitesRetry(refusal)) Keep(call);
-        else if (call.Request is not TransactionRequestBase { TransactionInfo: { } attempt }) throw runtime.BeforeCall(context.TargetId, told);
+        else if (call.Request is not TransactionRequestBase { TransactionInfo: { } attempt })
+            throw runtime.BeforeCall(context.TargetId, told);
         else context.Response = StrongRefusals.ResponseTo(
             call.Request, refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, told));
     }

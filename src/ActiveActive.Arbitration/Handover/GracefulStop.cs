@@ -46,6 +46,13 @@ internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOver
         return new(this);
     }
 
+    /// <summary>Counts an activation that begins or ends like such a call: it may have some in its queue.</summary>
+    public void WaitFor(Task change)
+    {
+        var passing = Pass();
+        change.ContinueWith(_ => passing.Dispose(), TaskScheduler.Default).Ignore();
+    }
+
     /// <summary>Runs once, while Orleans still activates grains. Others take over after the lease what it does not hand over.</summary>
     public Task LeaveAsync(CancellationToken cancellationToken) => _leaving ??= RunAsync(cancellationToken);
 
@@ -72,8 +79,8 @@ internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOver
             LogNotHandedOver(logger, engine.Options.HandOverTimeout);
         _hasLeft = true;
 
-        // The next holder goes on feeding it.
-        Unfinished?.Add("strong writes that the far site lacks", FarLag(held.Where(one => one.Reason != CloseReason.HandedOver)));
+        // Also of groups that were handed over: their next holder may be stopping too.
+        Unfinished?.Add("strong writes that the far site may lack", FarLag(held));
 
         var quiet = 0;
         await WaitAsync(
@@ -98,8 +105,8 @@ internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOver
 
         var patience = engine.Options.HandOverTimeout + (2 * services.GetRequiredService<FarSiteOptions>().Interval);
         await WaitAsync(
-            () => engine.Stores.IsConnected(far) ? FarLag(engine.Held.Values) : 0, patience < Patience ? patience : Patience, cancellationToken)
-            .ConfigureAwait(false);
+            () => engine.Stores.IsConnected(far) ? FarLag(engine.Held.Values) : 0, patience < Patience ? patience : Patience,
+            cancellationToken).ConfigureAwait(false);
         lock (engine.Gate) return [.. engine.Held.Values];
     }
 

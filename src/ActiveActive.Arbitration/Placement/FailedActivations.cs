@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
@@ -24,9 +25,7 @@ internal sealed class FailedActivations(TimeProvider time)
     public static ActiveActiveException? RefusalOf(StrongActivation relay)
     {
         if (relay.Refusal is not { } refusal) return null;
-        relay.Context.Scheduler.QueueAction(
-            static context => ((IGrainContext)context!).Deactivate(new(DeactivationReasonCode.ApplicationRequested, "its grain tries again")),
-            relay.Context);
+        relay.Relay!.Meet(ActivationFate.Ends);
         return refusal;
     }
 

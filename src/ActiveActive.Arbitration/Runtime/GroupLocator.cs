@@ -29,7 +29,9 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     {
         // The arbiter may have more groups than the settings say.
         lock (engine.Gate)
-            return group.Value < _groups.Length ? AdmissionOf(group).Locate(engine.Machine, engine.Now) : engine.Machine.Locate(group, engine.Now);
+            return group.Value < _groups.Length
+                ? AdmissionOf(group).Locate(engine.Machine, engine.Now)
+                : engine.Machine.Locate(group, engine.Now);
     }
 
     /// <summary>A group's <see cref="GroupAdmission.Destination"/>, unless the link to it is down.</summary>

@@ -74,6 +74,9 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Whether it was asked to leave, and has to end its calls first. Any thread.</summary>
     public bool StaysOn { get; private set; }
 
+    /// <summary>Null unless it is a relay.</summary>
+    public RelayLife? Relay { get; set; }
+
     /// <summary>For a relay, why the grain has just failed to activate (<see cref="FailedActivations"/>).</summary>
     public ActiveActiveException? Refusal { get; set; }
 

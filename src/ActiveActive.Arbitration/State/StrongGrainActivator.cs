@@ -36,7 +36,7 @@ internal sealed class StrongGrainActivator(
             return CreateGrain(activation);
         activation.IsRelay = true;
         if (takesTurns) _interleave.Value(context);
-        context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, new Leaving(context, runtime.Engine.Pacer, here));
+        activation.Relay = new(activation, runtime, here);
         // Its shared states are blank, and a grain that it migrates into must not take them for read.
         if (_otherStates.Value?.CreateArguments(context) is not null && _sharesStorage)
             context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(runtime.Engine, context, group.Id));
@@ -76,27 +76,6 @@ internal sealed class StrongGrainActivator(
             activation.Group.Remove(activation);
             throw;
         }
-    }
-
-    /// <summary>Makes way for the grain when its group comes to this cluster.</summary>
-    private sealed class Leaving(IGrainContext context, Pacer pacer, CancellationToken here) : ILifecycleObserver
-    {
-        private CancellationTokenRegistration _registration;
-
-        public Task OnStart(CancellationToken cancellationToken = default)
-        {
-            _registration = here.UnsafeRegister(static leaving => ((Leaving)leaving!).MakeWay(), this);
-            return Task.CompletedTask;
-        }
-
-        public Task OnStop(CancellationToken cancellationToken = default)
-        {
-            _registration.Unregister();
-            return Task.CompletedTask;
-        }
-
-        private void MakeWay() => pacer.Post(Pacer.Deactivations, () =>
-            context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "this cluster owns its strong state")));
     }
 }
 

@@ -22,7 +22,8 @@ internal sealed class LinkQueue(WaitingWork bounds)
             {
                 return refusals == 0 && line.CurrentCount > 0
                     ? await peer.CallAsync(handler, payload, limit, cancellationToken).ConfigureAwait(false)
-                    : await SendInTurnAsync(line, new(peer, handler, payload, began, limit), cancellationToken).Unwrap().ConfigureAwait(false);
+                    : await SendInTurnAsync(line, new(peer, handler, payload, began, limit), cancellationToken)
+                        .Unwrap().ConfigureAwait(false);
             }
             catch (SiteLinkException full) when (IsFull(full))
             {
@@ -33,7 +34,8 @@ internal sealed class LinkQueue(WaitingWork bounds)
         }
     }
 
-    private static bool IsFull(Exception? error) => error is SiteLinkException { Slug: ErrorSlugs.Overloaded, Outcome: CallOutcome.NotApplied };
+    private static bool IsFull(Exception? error) =>
+        error is SiteLinkException { Slug: ErrorSlugs.Overloaded, Outcome: CallOutcome.NotApplied };
 
     /// <summary>Only the first in line tries, until this end of the link has taken its call.</summary>
     private async Task<Task<ReadOnlyMemory<byte>>> SendInTurnAsync(SemaphoreSlim line, Call call, CancellationToken cancellationToken)
@@ -44,7 +46,8 @@ internal sealed class LinkQueue(WaitingWork bounds)
         {
             // The caller has to hear of a refusal before its own timeout, which would leave the outcome unknown.
             var reserve = call.Limit / 10;
-            isFirst = await line.WaitAsync(TimeSpan.FromTicks(Math.Max(0, (Left() - reserve).Ticks)), cancellationToken).ConfigureAwait(false);
+            isFirst = await line.WaitAsync(TimeSpan.FromTicks(Math.Max(0, (Left() - reserve).Ticks)), cancellationToken)
+                .ConfigureAwait(false);
             while (isFirst && Left() is var left && left > reserve)
             {
                 var answer = call.Peer.CallAsync(call.Handler, call.Payload, left, cancellationToken).AsTask();

@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class StoreWindows(StrongStateOptions options, WaitingWork bounds)
 {
-    /// <summary>A store takes that well within <see cref="LeaseTimings.ResendEvery"/>. It allows 50 MB/s at a round trip of 20 ms.</summary>
+    /// <summary>A store takes that well within <see cref="LeaseTimings.ResendEvery"/>. That is 50 MB/s at a 20 ms round trip.</summary>
     private const int SiloBytes = 1 << 20;
 
     /// <summary>In format 2, larger entries have room of their own, so that neither kind keeps the other out.</summary>
@@ -32,7 +32,8 @@ internal sealed class StoreWindows(StrongStateOptions options, WaitingWork bound
         Math.Min(options.MaxUncommittedEntries, MostOfAGroup), options.MaxUncommittedBytes,
         $"the log of group {group} (StrongStateOptions.MaxUncommittedEntries, MaxUncommittedBytes)"))];
 
-    private readonly Window[] _reads = [.. Enumerable.Range(0, StoreLayout.MostStores).Select(_ => new Window(ReadsAtOnce, 0, "a read of the store"))];
+    private readonly Window[] _reads =
+        [.. Enumerable.Range(0, StoreLayout.MostStores).Select(_ => new Window(ReadsAtOnce, 0, "a read of the store"))];
 
     private readonly Window _imports = new(ReadsAtOnce, 0, "an import");
 

@@ -103,6 +103,18 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void Race_RelayReachesTheSuccessorBeforeTheNewsDoes_IsNeverSentBack()
+    {
+        _silo = new(Self, NewArbiter());
+        _group.Learn(A, "a-2", new(1));
+        var migrated = new ActivationFacts(Holder: null, HasMigrated: true);
+
+        Assert.Equal(ActivationFate.Migrates, AtRelay(Later).Fate);
+        Assert.Equal(RulingKind.ReadArbiter, _group.Decide(_silo.Ownership, _silo.Now, Later, migrated).Kind);
+        Assert.Equal(ActivationFate.Ends, _group.Decide(_silo.Ownership, _silo.Now, Later with { Listings = 2 }, migrated).Fate);
+    }
+
+    [Fact]
     public void Call_ThatNobodyAwaits_FollowsItsGrain()
     {
         Depart(active: 1);

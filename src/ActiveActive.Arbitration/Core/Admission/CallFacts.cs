@@ -52,4 +52,6 @@ internal enum Caller
 /// <param name="Holder">The hold under which the grain runs; null for a relay.</param>
 /// <param name="Running">Its calls that a departure waits for.</param>
 /// <param name="WaitsForOthers">Whether it waits for another grain's answer, or has a transaction's lock.</param>
-internal readonly record struct ActivationFacts(GroupHolder? Holder, int Running = 0, bool WaitsForOthers = false);
+/// <param name="HasMigrated">Whether it is a relay that another silo has sent here.</param>
+internal readonly record struct ActivationFacts(
+    GroupHolder? Holder, int Running = 0, bool WaitsForOthers = false, bool HasMigrated = false);

@@ -51,7 +51,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     public Ruling Decide(SiloOwnership silo, MonotonicTime now, in CallFacts call, in ActivationFacts activation)
     {
-        if (HolderIn(silo) is not { } holder) return Elsewhere(silo, now, call, isRelay: activation.Holder is null);
+        if (HolderIn(silo) is not { } holder) return Elsewhere(silo, now, call, activation);
 
         var here = new GroupLocation(GroupWhereabouts.Here, silo.Self, holder.Epoch);
         if (activation.Holder is null) return AtRelay(here, now, call);
@@ -61,7 +61,9 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, here);
         if (silo.Serves(group, now)) return Departure is { } departure ? During(departure, here, call, activation) : new(RulingKind.Serve);
         if (now >= silo.LeaseDeadline) return Answer(call, RulingKind.Refuse, Locate(silo, now));
-        return call.Waited < servingWait ? new(RulingKind.Wait, Patience: servingWait - call.Waited) : Answer(call, RulingKind.Refuse, here);
+        return call.Waited < servingWait
+            ? new(RulingKind.Wait, Patience: servingWait - call.Waited)
+            : Answer(call, RulingKind.Refuse, here);
     }
 
     private static Ruling Answer(in CallFacts call, RulingKind kind, GroupLocation location, ActivationFate fate = ActivationFate.Stays) =>
@@ -88,11 +90,14 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
         // Answered before a gateway takes the silence for a lost call.
         var left = call.Caller == Caller.Client ? LookAgain : (servingWait / 2) - call.Waited;
-        return left > TimeSpan.Zero && call.Caller != Caller.Nobody ? new(RulingKind.Wait, Patience: left) : Answer(call, RulingKind.Redirect, here);
+        return left > TimeSpan.Zero && call.Caller != Caller.Nobody
+            ? new(RulingKind.Wait, Patience: left)
+            : Answer(call, RulingKind.Redirect, here);
     }
 
-    private Ruling Elsewhere(SiloOwnership silo, MonotonicTime now, in CallFacts call, bool isRelay)
+    private Ruling Elsewhere(SiloOwnership silo, MonotonicTime now, in CallFacts call, in ActivationFacts activation)
     {
+        var isRelay = activation.Holder is null;
         var (location, fate) = (Locate(silo, now), isRelay ? ActivationFate.Stays : ActivationFate.Ends);
         var mayAsk = call.Caller != Caller.Nobody && !silo.HasEnded;
         if (location.Holder is not { } owner)
@@ -101,6 +106,11 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
                 : Answer(call, RulingKind.Refuse, location, fate);
 
         if (owner.Site != silo.Self.Site) return new(InOtherSite(call, location.Epoch, mayAsk), location, fate);
+        // The silo that sent it may know better. And two silos that migrate one grain to each other wait for each other.
+        if (activation.HasMigrated)
+            return call.Listings < 2 && !silo.HasEnded
+                ? new(RulingKind.ReadArbiter, location)
+                : Answer(call, RulingKind.Redirect, location, ActivationFate.Ends);
         if (owner.Silo != silo.Self.Silo) return Answer(call, RulingKind.Redirect, location, isRelay ? ActivationFate.Migrates : fate);
 
         // Another silo has said that the group is here before the arbiter's listing does.

@@ -99,7 +99,7 @@ public sealed partial class SiloOwnership
 
     /// <summary>Whether no other silo is live and stays, and none appeared in the time a starting one takes to be seen.</summary>
     private bool IsLast(MonotonicTime now) => now - _leavingSince >= _timings.RenewEvery && _view.ListedAt > _leavingSince
-        && !_view.Sessions.Any(s => s.Key != _sessionKey && s.Stays(now, _timings));
+        && !_view.Sessions.Any(s => s.Key != _sessionKey && s.Stays(now, _timings) && !IsFar(s.Site));
 
     /// <summary>
     /// Hands one group to a silo of this site that ranks first for it and has been up for a while: small, rare steps, never towards a

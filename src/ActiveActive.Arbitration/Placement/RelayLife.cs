@@ -1,0 +1,88 @@
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Timers;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Ends or migrates a relay: as it is ruled, or to make way for its grain. It takes the calls in its queue first, since Orleans would
+/// forward those only a few times, and then drop the one-way ones.
+/// </summary>
+internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
+{
+    private static readonly DeactivationReason MakesWay = new(DeactivationReasonCode.ApplicationRequested, "it makes way for its grain");
+
+    private readonly StrongActivation _relay;
+    private readonly StrongStateRuntime _runtime;
+    private readonly CancellationToken _here;
+    private readonly TaskCompletionSource? _started;
+    private CancellationTokenRegistration _registration;
+    private bool _isStopped;
+
+    /// <param name="relay">While it is being created.</param>
+    /// <param name="runtime">The silo's.</param>
+    /// <param name="here">Cancelled when its group comes to this cluster.</param>
+    public RelayLife(StrongActivation relay, StrongStateRuntime runtime, CancellationToken here)
+    {
+        (_relay, _runtime, _here) = (relay, runtime, here);
+        Context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, this);
+        Context.ObservableLifecycle.AddMigrationParticipant(this);
+        if (runtime.Stop.HasBegun) runtime.Stop.WaitFor(Task.WhenAny((_started = new()).Task, Context.Deactivated));
+    }
+
+    /// <inheritdoc cref="ActivationFacts.HasMigrated"/>
+    public bool HasMigrated { get; private set; }
+
+    private IGrainContext Context => _relay.Context;
+
+    /// <summary>In its turns.</summary>
+    public void Meet(ActivationFate fate)
+    {
+        if (_runtime.Stop.HasBegun) _runtime.Stop.WaitFor(Context.Deactivated);
+        Context.Scheduler.QueueAction(() =>
+        {
+            // If the holder dies meanwhile, calls waiting for the migration must not hang.
+            if (fate == ActivationFate.Migrates)
+                Context.Migrate([], new CancellationTokenSource(_runtime.Engine.Options.ServingWait).Token);
+            else
+                Context.Deactivate(MakesWay, CancellationToken.None);
+        });
+    }
+
+    public Task OnStart(CancellationToken cancellationToken = default)
+    {
+        _started?.SetResult();
+        _registration = _here.UnsafeRegister(static life => ((RelayLife)life!).OnArrival(), this);
+        return Task.CompletedTask;
+    }
+
+    public Task OnStop(CancellationToken cancellationToken = default)
+    {
+        _isStopped = true;
+        _registration.Unregister();
+        return Task.CompletedTask;
+    }
+
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+        // It has no state.
+    }
+
+    public void OnRehydrate(IRehydrationContext rehydrationContext) => HasMigrated = true;
+
+    private void OnArrival() => _runtime.Engine.Pacer.Post(Pacer.Deactivations, () => Context.Scheduler.QueueAction(() =>
+    {
+        if (_relay.HasStarted) Meet(ActivationFate.Ends);
+        else if (!_isStopped) EndOnceStarted();
+    }));
+
+    /// <summary>Orleans holds a tick until the relay takes calls.</summary>
+    private void EndOnceStarted() => Context.ActivationServices.GetRequiredService<ITimerRegistry>().RegisterGrainTimer(
+        Context,
+        static (life, _) =>
+        {
+            life.Meet(ActivationFate.Ends);
+            return Task.CompletedTask;
+        },
+        this, new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan) { Interleave = true });
+}
