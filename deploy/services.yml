@@ -20,7 +20,7 @@ services:
     <<: *stays
     image: ${SILO_IMAGE:-activeactive-silo}
     init: true
-    stop_grace_period: 30s
+    stop_grace_period: 130s
     environment:
       OTEL_EXPORTER_OTLP_ENDPOINT: ${TRACES_URL:-}
       Silo__SiloPort: "11111"

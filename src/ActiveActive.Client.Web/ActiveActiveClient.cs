@@ -4,6 +4,7 @@ using ActiveActive.Gateway.Hosting;
 using ActiveActive.Operations;
 using ActiveActive.Security;
 using ActiveActive.Traffic;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 
@@ -62,8 +63,9 @@ public static class ActiveActiveClient
         var clusters = ClusterSettings.ReadAll(configuration, gateway, tls, areListed: connect is null, problems);
         problems.ThrowIfAny();
         options.AddClusters(gateway, clusters, connect, OperationsTelemetry.AreTraced(configuration));
-        options.IsFrontEnd = true;
-        options.TakesTimeoutFromSilos = string.IsNullOrWhiteSpace(configuration["Gateway:AttemptTimeout"] + configuration["Gateway:CallTimeout"]);
+        options.MayWait = request => !TransactionCalls.HoldsLocks(request);
+        options.TakesTimeoutFromSilos =
+            string.IsNullOrWhiteSpace(configuration["Gateway:AttemptTimeout"] + configuration["Gateway:CallTimeout"]);
         return problems.Warnings;
     }
 

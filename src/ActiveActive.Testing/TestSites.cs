@@ -23,7 +23,10 @@ public sealed class TestSites : IAsyncDisposable
 
     private TestSites(SiteId[] ids, TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
-        _world = new InMemoryWorld(ids, TimeProvider.System, options.Seed, hubBytes: options.HubBytes) { SpreadsGroups = options.LikeProduction };
+        _world = new InMemoryWorld(ids, TimeProvider.System, options.Seed, hubBytes: options.HubBytes)
+        {
+            SpreadsGroups = options.LikeProduction,
+        };
         All = [.. ids.Select(id => new TestSite(_world.Sites[id], options, configure))];
     }
 

@@ -39,7 +39,7 @@ public static class HostProgram
     /// <param name="run">Builds and runs the host; its token is cancelled when the process is told to stop, even before a host
     /// exists.</param>
     /// <returns>The exit code: 0 after help, a graceful end, or a start that was interrupted; else <see cref="ConfigurationError"/> or
-    /// <see cref="StartFailed"/>.</returns>
+    /// <see cref="StartFailed"/>; 3 if a silo has stopped with work unfinished.</returns>
     /// <remarks>Any other failure is left to the runtime, with its stack: it is a bug.</remarks>
     public static async Task<int> RunAsync(string[] args, HostHelp help, Func<string[], CancellationToken, Task> run)
     {

@@ -20,6 +20,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private int _failures;
     private bool _hasRewound;
 
+    /// <summary>Whether it has had no event since its site was down. Until then, a new activation would not hear of an error.</summary>
+    private bool _wasDown;
+
     /// <summary>An entry of which the subscriber has had the first events, and how many.</summary>
     private (long Position, int Events) _begun;
 
@@ -91,11 +94,12 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         if (_hasRewound) await stream.SaveAsync();
         _hasRewound = false;
         if (!IsNew && Position < stream.Log.Head.Start) Skip(stream.Log.Head.Start, "the backlog was full (Streams:MaxBacklogBytes).");
-        var (batches, end) = IsNew || _untold is not null ? ([], Position) : await ReadAsync();
+        var untold = _wasDown && Position < stream.Log.Head.End ? null : _untold;
+        var (batches, end) = IsNew || untold is not null ? ([], Position) : await ReadAsync();
         try
         {
             if (IsNew) await GreetAsync();
-            else if (_untold is not null) await TellAsync(_untold);
+            else if (untold is not null) await TellAsync(untold);
             else if (batches.Count == 0) Position = end;
             else await OfferAsync(batches, end);
             return null;
@@ -125,7 +129,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private TimeSpan Wait(Exception error)
     {
         _waitingSince ??= stream.Time.GetTimestamp();
-        _lastGood = IsExcused(error) && !stream.Audience.IsDown(subscriber) ? null : _lastGood ?? stream.Time.GetTimestamp();
+        var isDown = stream.Audience.IsDown(subscriber);
+        _wasDown |= isDown;
+        _lastGood = IsExcused(error) && !isDown ? null : _lastGood ?? stream.Time.GetTimestamp();
         if (stream.Time.GetElapsedTime(Math.Max(_waitingSince.Value, _reportedAt)) >= StreamReports.Patience)
         {
             _reportedAt = stream.Time.GetTimestamp();
@@ -161,6 +167,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         }
 
         (Position, _token, _lastGood, _throwingSince, _failures) = (end, stream.Orleans.TokenAfter(batch), null, null, 0);
+        _wasDown = false;
         stream.Reports.OnDelivered(stream.Id, subscriber.Id, _consumers.First, batch);
     }
 

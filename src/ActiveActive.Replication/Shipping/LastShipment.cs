@@ -44,8 +44,10 @@ internal sealed class LastShipment(
     private async Task<bool> IsAnotherActiveAsync(CancellationToken cancellationToken)
     {
         var members = services.GetRequiredService<IClusterMembershipService>();
-        await members.Refresh().AsTask().WaitAsync(Patience / 5, runtime.Time, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // Left to itself, a refresh in a silo that has stopped never ends.
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(Patience / 5);
+        await members.Refresh(default, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return members.CurrentSnapshot.Members.Values.Any(one => one.Status == SiloStatus.Active && !one.SiloAddress.Equals(runtime.Silo));
     }
 

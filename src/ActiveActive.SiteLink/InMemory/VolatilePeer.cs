@@ -47,7 +47,8 @@ internal sealed class VolatilePeer : ISiteLinkPeer
             throw new SiteLinkException(
                 SiteLinkError.PeerUnreachable, CallOutcome.NotApplied, Site, $"there is no connection to site {Site}.");
         using var late = new CancellationTokenSource(deadline, _time);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing, visit.Silo.Gone);
+        using var ended =
+            CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing, visit.Silo.Gone);
         _lanes.Of(handler).Enter(request.Length, Math.Min(_options.MaxPayloadBytes, visit.Silo.Options.MaxPayloadBytes));
         try
         {

@@ -81,7 +81,7 @@ internal sealed class CallRouter(
             candidates, readOnly, wish.Idempotent && reference is not IAsyncEnumerableGrainExtension,
             owned: group != OwnerDirectory.NoGroup, (uint)started)
         {
-            IsPatient = options.IsFrontEnd && _owners.AwaitsOwner(reference.GrainId),
+            IsPatient = options.MayWait?.Invoke(request) == true && _owners.AwaitsOwner(reference.GrainId),
         };
         while (true)
         {

@@ -119,7 +119,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                 if (TimeoutOfSilos(services) is { } theirs && theirs > timeout)
                 {
                     // A client's timeout is fixed when it is built.
-                    (_options.AttemptTimeout, _options.CallTimeout) = (theirs, theirs > _options.CallTimeout ? theirs : _options.CallTimeout);
+                    if (theirs > _options.CallTimeout) _options.CallTimeout = theirs;
+                    _options.AttemptTimeout = theirs;
                     await StopHostAsync().ConfigureAwait(false);
                     continue;
                 }
@@ -142,8 +143,10 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
     }
 
     private TimeSpan? TimeoutOfSilos(IServiceProvider client) => _options.TakesTimeoutFromSilos
-        && client.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(GrainType.Create(StrongGroups.GrainType), out var type)
-        && TimeSpan.TryParse(type.Properties.GetValueOrDefault(StrongGroups.CallTimeoutProperty), CultureInfo.InvariantCulture, out var limit)
+        && client.GetRequiredService<GrainPropertiesResolver>()
+            .TryGetGrainProperties(GrainType.Create(StrongGroups.GrainType), out var type)
+        && TimeSpan.TryParse(
+            type.Properties.GetValueOrDefault(StrongGroups.CallTimeoutProperty), CultureInfo.InvariantCulture, out var limit)
             ? limit
             : null;
 

@@ -70,8 +70,8 @@ public sealed class MultiClusterClientOptions
     /// <summary>Whether nobody has set the timeouts, so that those of silos with <c>Sharing:Default=Strong</c> apply.</summary>
     internal bool TakesTimeoutFromSilos { get; set; }
 
-    /// <summary>Whether calls to unchanged grains wait for an owner, and for room, until <see cref="CallTimeout"/>.</summary>
-    internal bool IsFrontEnd { get; set; }
+    /// <summary>Which calls to unchanged grains wait for an owner, and for room, until <see cref="CallTimeout"/>.</summary>
+    internal Func<Orleans.Serialization.Invocation.IInvokable, bool>? MayWait { get; set; }
 
     /// <summary>Turns the failure of a call that was given up into the one that callers of its method expect.</summary>
     internal Func<Orleans.Serialization.Invocation.IInvokable, Exception, Exception>? Retell { get; set; }

@@ -65,7 +65,8 @@ internal static class UpCommand
     {
         reporter.Stopping();
         var began = time.GetTimestamp();
-        using var timer = new CancellationTokenSource(StopWithin, time);
+        using var timer = new CancellationTokenSource(
+            world.Plan.Options.SiloProgram is null ? StopWithin : StopWithin + OwnPrograms.SiloStop, time);
         using var hurry = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, atOnce);
         await world.StopAsync(hurry.Token);
         reporter.Stopped(time.GetElapsedTime(began));

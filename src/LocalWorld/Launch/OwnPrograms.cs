@@ -6,6 +6,9 @@ namespace ActiveActive.LocalWorld.Launch;
 /// <summary>Gives the user's web applications what <c>dotnet run</c> would: their settings, their static files and an address.</summary>
 internal static class OwnPrograms
 {
+    /// <summary>Above the longest default of <c>Silo:ShutdownTimeout</c>: all its grains may have to save.</summary>
+    public static readonly TimeSpan SiloStop = TimeSpan.FromSeconds(130);
+
     /// <summary>Call it after all roles have taken their ports, so that those are the same with any program.</summary>
     public static ProcessSpec Complete(ProcessSpec process, WorldPlan plan)
     {
@@ -20,7 +23,7 @@ internal static class OwnPrograms
         // Without a prefix it wins over an address in appsettings.json, which the silos cannot share.
         if (process.Role == ProcessRole.Silo) settings["URLS"] = TakeAddress(plan, process.Site);
         foreach (var (key, value) in process.Environment) settings[key] = value;
-        return process with { Environment = settings };
+        return process with { Environment = settings, StopWithin = process.Role == ProcessRole.Silo ? SiloStop : process.StopWithin };
     }
 
     /// <summary>The variables that lead a program to its files. Without them it looks in the folder it is started from.</summary>

@@ -40,7 +40,7 @@ spec:
       {{- include "activeactive.spread" (list . "silo") | nindent 6 }}
       serviceAccountName: {{ .Values.silo.serviceAccountName }}
       # Time to hand over its groups.
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 130
       containers:
         - name: silo
           {{- include "activeactive.container" (list . .Values.silo) | nindent 10 }}
