@@ -168,3 +168,37 @@ tests:
               runbook: docs/alerts.md#subscriberbacklogfull
               summary: 'A backlog of the outbox in site a is nearly full'
               description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.
+
+  - interval: 15s
+    input_series:
+      - { series: 'activeactive_strong_stream_backlog_fill{site="a",instance="a-1"}', values: '0.7x4 0.9x12' }
+      - { series: 'activeactive_strong_waiting_fill{site="a",instance="a-1"}', values: '0.7x4 0.9x12' }
+      - { series: 'activeactive_strong_dropped_total{site="a",instance="a-1",kind="stream event"}', values: '0x4 1x12' }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: StreamBacklogFull, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: StreamBacklogFull
+        exp_alerts:
+          - exp_labels: { severity: warning, site: a }
+            exp_annotations:
+              runbook: docs/alerts.md#streambacklogfull
+              summary: 'The backlog of a stream in site a is nearly full'
+              description: When it is full, its publishers wait. A subscriber is slow or out of reach.
+      - { eval_time: 1m, alertname: WorkPilesUp, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: WorkPilesUp
+        exp_alerts:
+          - exp_labels: { severity: critical, site: a }
+            exp_annotations:
+              runbook: docs/alerts.md#workpilesup
+              summary: 'A silo in site a has little room left for work that waits'
+              description: Then calls are refused, and one-way calls are lost. Check the stores, the site link and the groups' owners.
+      - { eval_time: 1m, alertname: WorkDropped, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: WorkDropped
+        exp_alerts:
+          - exp_labels: { severity: critical, site: a, kind: stream event }
+            exp_annotations:
+              runbook: docs/alerts.md#workdropped
+              summary: 'Site a may have lost work that nobody waited for: stream event'
+              description: It is not repeated. The silos' logs name the grains and streams.

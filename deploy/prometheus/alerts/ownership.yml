@@ -115,3 +115,28 @@ groups:
           runbook: docs/alerts.md#subscriberbacklogfull
           summary: 'A backlog of the outbox in site {{ $labels.site }} is nearly full'
           description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.
+
+      - alert: StreamBacklogFull
+        expr: max by (site) (activeactive_strong_stream_backlog_fill) > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#streambacklogfull
+          summary: 'The backlog of a stream in site {{ $labels.site }} is nearly full'
+          description: When it is full, its publishers wait. A subscriber is slow or out of reach.
+
+      - alert: WorkPilesUp
+        expr: max by (site) (activeactive_strong_waiting_fill) > 0.8
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/alerts.md#workpilesup
+          summary: 'A silo in site {{ $labels.site }} has little room left for work that waits'
+          description: Then calls are refused, and one-way calls are lost. Check the stores, the site link and the groups' owners.
+
+      - alert: WorkDropped
+        expr: sum by (site, kind) (increase(activeactive_strong_dropped_total[15m])) > 0
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/alerts.md#workdropped
+          summary: 'Site {{ $labels.site }} may have lost work that nobody waited for: {{ $labels.kind }}'
+          description: It is not repeated. The silos' logs name the grains and streams.

@@ -68,6 +68,9 @@ public sealed class AlertTests
         ["SubscriberParked"] = "needs a subscriber that keeps throwing, which the shop does not have",
         ["SubscriberLate"] = "needs a subscriber that is out of reach for minutes, while its publisher keeps an owner",
         ["SubscriberBacklogFull"] = "needs 51 MiB of events for such a subscriber",
+        ["StreamBacklogFull"] = "needs a shared stream, which the shop does not have",
+        ["WorkPilesUp"] = "the gateways shed the shop's load long before",
+        ["WorkDropped"] = "needs work that nobody awaits, which the shop does not have",
         ["OwnershipArbiterFillsUp"] = "etcd is freed of what is old every few minutes, and that has to fail again and again",
         ["FarSiteBehind"] = "needs a far site, which this world does not have",
     };
