@@ -102,12 +102,12 @@ public sealed class WholeOutcomeTests(ScriptedSites sites) : IClassFixture<Scrip
     {
         await using var own = await ScriptedSites.StartAsync();
         var ticks = 0;
-        Scripted.Ticks[_key] = _ => Interlocked.Increment(ref ticks) > 1 ? Task.CompletedTask : throw (by switch
+        Scripted.Ticks[_key] = g => Interlocked.Increment(ref ticks) > 1 ? Task.CompletedTask : by switch
         {
-            nameof(TimeoutException) => new TimeoutException(),
-            nameof(TransactionRefusedException) => new TransactionRefusedException(TransactionRefusal.Interrupted, "as asked for"),
-            _ => (Exception)new OrleansTransactionTransientFailureException("id", "as asked for"),
-        });
+            nameof(TimeoutException) => g.Other<Bare>().DoAsync(_ => throw new TimeoutException()),
+            nameof(TransactionRefusedException) => throw new TransactionRefusedException(TransactionRefusal.Interrupted, "as asked for"),
+            _ => throw new OrleansTransactionTransientFailureException("id", "as asked for"),
+        };
 
         await own.A.Grains.Script<Owned>(_key).DoAsync(
             g => g.Services.GetRequiredService<IStrongReminders>().RegisterAsync(g, "yearly", TimeSpan.Zero, TimeSpan.FromDays(365)));

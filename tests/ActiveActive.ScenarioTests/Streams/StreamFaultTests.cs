@@ -7,6 +7,7 @@ using ActiveActive.Tests.Sharing;
 using Azure.Messaging.EventHubs.Producer;
 using Orleans.Configuration;
 using Orleans.Streams;
+using Orleans.Streams.Core;
 
 namespace ActiveActive.Tests.Streams;
 
@@ -67,51 +68,64 @@ public sealed class StreamFaultTests
         await _topic.ExpectAsync("1 2 3", "local b");
     }
 
-    [Fact]
-    public async Task Backlog_OfASlowSubscriber_RefusesPublishersAndLosesNothing()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Backlog_OfASubscriberThatIsSlowOrRefused_MakesPublishersWaitAndLosesNothing(bool isRefused)
     {
-        await using var sites = await StartAsync();
-        var (released, sent) = (new Signal(), new List<string>());
-        _topic.Before = (who, _) => who == "one" ? released.WaitAsync() : Task.CompletedTask;
+        await using var sites = await StartAsync(agent => agent.MaxEventDeliveryTime = TimeSpan.FromTicks(1));
+        var released = new Signal();
+        _topic.Before = (who, _) => who != "one" || released.Task.IsCompleted ? Task.CompletedTask
+            : isRefused ? throw new OrleansException("Error from storage provider", new OverloadedException("full", TimeSpan.Zero))
+            : released.WaitAsync();
 
-        var refusal = await Assert.ThrowsAsync<OverloadedException>(async () =>
+        var publishing = Task.Run(async () =>
         {
-            for (; sent.Count < 100; sent.Add($"{sent.Count}")) await _topic.In(sites.B.Services).OnNextAsync($"{sent.Count,-3000}");
+            for (var i = 0; i < 40; i++) await _topic.In(sites.B.Services).OnNextAsync($"{i,-3000}");
         });
 
-        Assert.Contains("Streams:MaxBacklogBytes", refusal.Message, StringComparison.Ordinal);
-        await _topic.ExpectAsync(string.Join(' ', sent), "local b");
+        await FindingAsync(sites, "StreamBacklogFull");
+        await FindingAsync(sites, "GrainOverloaded");
+        Assert.False(publishing.IsCompleted);
         released.SetResult();
-        await _topic.ExpectAsync(string.Join(' ', sent), Topic.Everybody);
-        await _topic.In(sites.B.Services).OnNextAsync("more");
-        await _topic.ExpectAsync($"{string.Join(' ', sent)} more", "one");
+        await publishing;
+        await _topic.ExpectAsync(string.Join(' ', Enumerable.Range(0, 40)), Topic.Everybody);
     }
 
     [Fact]
-    public async Task Backlog_OfASubscriberThatStaysAway_HoldsUpNobodyAndItIsTold()
+    public async Task Batch_ItsSubscriberResumesFromTheMiddle_GetsTheRest()
+    {
+        await using var sites = await StartAsync();
+
+        await _topic.In(sites.B.Services, ResumingHearer.Streams).OnNextBatchAsync(["1", "2", "3", "4", "5"]);
+
+        await _topic.ExpectAsync("1 2 3 4 5", ResumingHearer.Who);
+    }
+
+    [Fact]
+    public async Task Backlog_OfASubscriberWhoseSiteStaysDown_HoldsUpNobodyAndItIsTold()
     {
         using var log = new TestLog();
-        await using var sites = await StartAsync(agent => agent.MaxEventDeliveryTime = TimeSpan.FromTicks(1), log: log);
-        var refusals = 0;
-        _topic.Before = (who, _) => who == "one" ? throw new SiteUnavailableException($"{++refusals}") : Task.CompletedTask;
-        for (var i = 0; i < 40; i++)
+        await using var sites = await StartAsync(agent => agent.MaxEventDeliveryTime = TimeSpan.FromTicks(1), log: log, silence: "5s");
+        await _topic.In(sites.A.Services).OnNextAsync($"{0,-3000}");
+        await _topic.ExpectAsync("0", Topic.Everybody);
+        await sites.B.StopAsync();
+
+        for (var i = 1; i < 40; i++)
         {
-            await _topic.In(sites.B.Services).OnNextAsync($"{i,-3000}");
-            await Until.TrueAsync("the first refusal to be known", () => refusals > 1);
-            await _topic.ExpectAsync(string.Join(' ', Enumerable.Range(0, i + 1)), Topic.Everybody[1..]);
+            await _topic.In(sites.A.Services).OnNextAsync($"{i,-3000}");
+            await _topic.ExpectAsync(string.Join(' ', Enumerable.Range(0, i + 1)), Topic.Everybody[..^1]);
         }
 
         sites.Sites.Advance(StreamReports.Patience);
-        await FindingAsync("StreamStuck");
-        _topic.Before = (_, _) => Task.CompletedTask;
-        var heard = await _topic.UpToAsync("39", "one");
+        await FindingAsync(sites, "StreamStuck");
+        await sites.B.StartAsync();
+        var heard = await _topic.UpToAsync("39", "local b");
 
-        Assert.Equal([nameof(StreamEventDeliveryFailureException), .. Enumerable.Range(18, 22).Select(i => $"{i}")], heard[^23..]);
+        Assert.Equal(["18", nameof(StreamEventDeliveryFailureException), .. Enumerable.Range(19, 21).Select(i => $"{i}")], heard[^23..]);
         Assert.Contains("did not take them: the backlog was full", log.ToString(), StringComparison.Ordinal);
-        await FindingAsync("StreamEventsSkipped");
-
-        Task FindingAsync(string kind) =>
-            Until.TrueAsync(kind, () => sites.A.Services.GetRequiredService<Checkup>().Read().Any(found => found.Kind == kind));
+        await FindingAsync(sites, "StreamEventsSkipped");
+        await FindingAsync(sites, "WorkDropped");
     }
 
     [Fact]
@@ -183,15 +197,18 @@ public sealed class StreamFaultTests
         Assert.Contains("cannot be read", log.ToString(), StringComparison.Ordinal);
     }
 
+    private static Task FindingAsync(ScriptedSites sites, string kind) =>
+        Until.TrueAsync(kind, () => sites.A.Services.GetRequiredService<Checkup>().Read().Any(found => found.Kind == kind));
+
     private static Task<ScriptedSites> StartAsync(
-        Action<StreamPullingAgentOptions>? agent = null, TimeSpan? retention = null, TestLog? log = null) => ScriptedSites.StartSharedAsync(
+        Action<StreamPullingAgentOptions>? agent = null, TimeSpan? retention = null, TestLog? log = null, string silence = "1m") => ScriptedSites.StartSharedAsync(
         silo =>
         {
             silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").Services.Configure("news", agent ?? (_ => { }))
                 .Configure<StreamCacheEvictionOptions>("news", o => o.DataMinTimeInCache = retention ?? o.DataMinTimeInCache);
             if (log is not null) silo.Services.AddSingleton(log.Of("silo"));
         },
-        ("Streams:MaxBacklogBytes", "65536"));
+        ("Streams:MaxBacklogBytes", "65536"), ("Strong:PeerSilence", silence));
 
     private sealed class NoCheckpoints : IStreamQueueCheckpointerFactory, IStreamQueueCheckpointer<string>
     {
@@ -204,5 +221,25 @@ public sealed class StreamFaultTests
         public void Update(string offset, DateTime utcNow)
         {
         }
+    }
+}
+
+/// <summary>Takes two events in each activation, and resumes with the token of the last.</summary>
+[GrainType("test.ResumingHearer"), ImplicitStreamSubscription(Streams)]
+public sealed class ResumingHearer : Scripted, IStreamSubscriptionObserver
+{
+    public const string Streams = "test.resumed";
+    public const string Who = "resuming";
+
+    private int _taken;
+
+    public Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory) => handleFactory.Create<string>()
+        .ResumeAsync(TakeAsync, Topic.Of(this).HeardBy(Who) is [.., var last] ? Topic.Of(this).TokenOf(last) : null);
+
+    private Task TakeAsync(string item, StreamSequenceToken? token)
+    {
+        if (++_taken <= 2) return Topic.Of(this).HearAsync(Who, item, token);
+        DeactivateOnIdle();
+        throw new SiteUnavailableException("it has had enough.");
     }
 }

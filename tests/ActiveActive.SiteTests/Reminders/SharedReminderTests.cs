@@ -82,6 +82,21 @@ public sealed class SharedReminderTests(SharedReminderTests.WithService world) :
         await RingAsync(_key, "daily", 2);
     }
 
+    /// <summary>Had it been put off like the second, it would have been repeated first.</summary>
+    [Fact]
+    public async Task Tick_ThatThrowsATimeoutOfItsOwn_IsNotRepeated()
+    {
+        Scripted.Ticks[_key] = _ => throw new TimeoutException("its database is slow.");
+        await B.Script<RemindedPlain>(_key).DoAsync(g => g.RegisterOrUpdateReminder("own", TimeSpan.Zero, Day));
+        await RingAsync(_key, "own");
+        await B.Script<RemindedPlain>(_key).ReadAsync(_ => Scripted.Ticks[_key] = _ => throw new ArbiterUnreachableException("no lease"));
+
+        await B.Script<RemindedPlain>(_key).DoAsync(g => g.RegisterOrUpdateReminder("refused", Often, Day));
+
+        await RingAsync(_key, "refused", 2);
+        Assert.Single(RingsOf(_key, "own"));
+    }
+
     [Fact]
     public async Task MinimumPeriod_SetWithoutAService_Applies()
     {

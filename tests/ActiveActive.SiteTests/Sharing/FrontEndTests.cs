@@ -1,17 +1,18 @@
 using ActiveActive.Tests.Habits;
 using ActiveActive.Traffic;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Transactions;
 
 namespace ActiveActive.Tests.Sharing;
 
-/// <summary>S14, S15: what an unchanged front end holds goes on working when a site is lost.</summary>
+/// <summary>S14, S15, S26: what an unchanged front end holds goes on working when a site is lost.</summary>
 public sealed class FrontEndTests
 {
     [Fact]
     public async Task ObserversReferencesAndTransactions_TheOwningSiteIsLost_GoOnWorking()
     {
-        await using var sites = await SharedSites.StartAsync();
+        await using var sites = await SharedSites.StartAsync(("Silo:ResponseTimeout", $"{LastResort.Limit}"));
         await using var app = await StartAsync(sites);
         var (grains, reader) = (app.Services.GetRequiredService<IClusterClient>(), new BulletinReader());
         var client = app.Services.GetRequiredService<IMultiClusterClient>();
@@ -21,6 +22,8 @@ public sealed class FrontEndTests
         var generic = grains.GetGrain<IInherits<int>>("x").AsReference<IGrain>().AsReference<IInherits<int>>();
         Task<string> PayAsync() => grains.Script<Paying>("x").TransactAsync(g => g.AddAsync(1));
         Task PayWithinAsync() => app.Services.GetRequiredService<ITransactionClient>().RunTransaction(TransactionOption.Create, PayAsync);
+        var messaging = client.GetCluster(sites.B.Id).ServiceProvider.GetRequiredService<IOptions<ClientMessagingOptions>>();
+        Assert.Equal(LastResort.Limit, messaging.Value.ResponseTimeout);
         await generic.SwapAsync(7);
         await PayWithinAsync();
         await returned.PostAsync(1);
@@ -29,18 +32,16 @@ public sealed class FrontEndTests
         await sites.OwnerAsync();
         await sites.A.KillAsync();
         await Until.TrueAsync("the client to know that site a is down", () => client.Traffic.Sites[0].Health == SiteHealth.Down);
-        await Task.WhenAll(
-            Assert.ThrowsAsync<OrleansTransactionTransientFailureException>(PayAsync),
-            Assert.ThrowsAsync<OrleansTransactionTransientFailureException>(PayWithinAsync),
-            Assert.ThrowsAsync<OwnerUnreachableException>(() => returned.PostAsync(0)));
+        var waiting = Task.WhenAll(returned.PostAsync(2), PayAsync());
+        await Assert.ThrowsAsync<OrleansTransactionTransientFailureException>(PayWithinAsync);
         await sites.TakeOverAsync();
 
-        await returned.PostAsync(2);
+        await waiting;
         Assert.Equal(2, await reader.NextAsync());
         Assert.True(await returned.LeaveAsync(reference));
         Assert.Equal(7, await generic.SwapAsync(8));
         await PayWithinAsync();
-        Assert.Equal($"{new Pouch().Coins + 3}", await PayAsync());
+        Assert.Equal($"{new Pouch().Coins + 4}", await PayAsync());
     }
 
     private static async Task<WebApplication> StartAsync(ScriptedSites sites)
@@ -48,7 +49,7 @@ public sealed class FrontEndTests
         var builder = WebApplication.CreateSlimBuilder(
         [
             "--urls=http://127.0.0.1:0", "--Gateway:Site=a", "--Clusters:a=", "--Clusters:b=", "--Gateway:BusyLimit=1",
-            $"--Gateway:CallTimeout={LastResort.Limit}", $"--Gateway:AttemptTimeout={LastResort.Limit}", "--Gateway:ProbeTimeout=1m",
+            "--Gateway:ProbeTimeout=1m",
         ]);
         builder.Logging.ClearProviders();
         builder.Services.AddActiveActiveClient(builder.Configuration, (site, client) =>

@@ -73,7 +73,7 @@ public sealed class OwnershipChangeTests
 
         Assert.False(world["a-2"].Engine.Serves(held));
         var writer = new CellWriter(world["a-2"].Engine, held, StoredCell.None("x"));
-        Assert.Null(await writer.CommitAsync(OperationId.Parse("late"), new("x", [], [], default), waitsForRoom: false));
+        Assert.Null(await writer.CommitAsync(OperationId.Parse("late"), new("x", [], [], default)));
         await told.Task.WaitAsync(Limit); // the refusals are the clock's; the notice follows with the silo's next look at it
         // S3: anything it had still sent would have been fenced.
         var late = new StoreRequest(

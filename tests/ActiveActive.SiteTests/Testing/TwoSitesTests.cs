@@ -103,6 +103,21 @@ public sealed class TwoSitesTests
     }
 
     [Fact]
+    public async Task Silo_IsAdded_ServesTheSiteWhenTheFirstStops()
+    {
+        await using var sites = await TwoSites.StartAsync(cancellationToken: Cancellation);
+        await VotesOf(sites.A).Cast(Id("1"));
+
+        var added = await sites.A.AddSiloAsync(Cancellation);
+        await sites.A.StopSiloAsync(0, Cancellation);
+
+        Assert.Equal(2, await VotesOf(sites.A).Cast(Id("2")));
+        await sites.A.KillSiloAsync(added);
+        Assert.False(sites.A.IsRunning);
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => sites.A.KillSiloAsync(added + 1));
+    }
+
+    [Fact]
     public async Task Application_AddsToItsSilos_HasItInEach()
     {
         await using var sites = await TwoSites.StartAsync(

@@ -143,6 +143,21 @@ public sealed class GroupHolderTests
         Assert.Equal([new InSyncMember(A, "a0")], _holder.WantedSet(_now));
     }
 
+    /// <summary>S26: load alone takes no store out of the set. But no write waits for ever.</summary>
+    [Fact]
+    public void WantedSet_StoreKeepsWritingForOtherGroups_KeepsItLongerAndSendsNothingAgain()
+    {
+        Submit();
+        Answer(A);
+        for (var until = _now + (4 * Timings.PeerSilence); _now < until; Pass(Tick)) _holder.OnStoreBusy(B, _now);
+        Assert.Null(_holder.WantedSet(_now));
+        Assert.Single(_sent[B]);
+
+        for (var until = _now + Timings.PeerSilence; _now <= until; Pass(Tick)) _holder.OnStoreBusy(B, _now);
+
+        Assert.Equal([new InSyncMember(A, "a0")], _holder.WantedSet(_now));
+    }
+
     /// <summary>Failed copies back off; a store that is not up yet is polled every second.</summary>
     [Fact]
     public void Join_CopyFails_WaitsTwiceAsLongEachTime()

@@ -30,7 +30,7 @@ public sealed class FullLinkTests
 
     public class FailingTwice : DispatchProxy
     {
-        public Exception? Failure { get; set; }
+        public SiteLinkException? Failure { get; set; }
 
         public int Attempts { get; private set; }
 
