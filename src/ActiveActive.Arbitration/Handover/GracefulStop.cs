@@ -34,10 +34,12 @@ internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOver
 
     private UnfinishedWork? Unfinished => services.GetService<UnfinishedWork>();
 
+    private TimeSpan Whole => services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout is { Ticks: > 0 } limit
+        ? limit
+        : TimeSpan.MaxValue;
+
     /// <summary>One step that is stuck must leave time for the others.</summary>
-    private TimeSpan Patience =>
-        services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout / 2 is { Ticks: > 0 } half
-        && half < engine.Options.DeactivationTimeout ? half : engine.Options.DeactivationTimeout;
+    private TimeSpan Patience => Whole / 2 < engine.Options.DeactivationTimeout ? Whole / 2 : engine.Options.DeactivationTimeout;
 
     /// <summary>Counts a call that is on its way through this silo, until the result is disposed of.</summary>
     public Passing Pass()
@@ -66,9 +68,10 @@ internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOver
 
     private async Task RunAsync(CancellationToken cancellationToken)
     {
-        // Orleans waits for those that are left.
-        var workers = services.GetRequiredService<StatelessWorkers>().Deactivate(engine.Pacer);
-        await WaitAsync(workers, Patience / 2, cancellationToken).ConfigureAwait(false);
+        // Nobody sees how a worker gets on with its queue. But it holds up no caller either: the groups are still served.
+        var workers = services.GetRequiredService<StatelessWorkers>().Deactivate(engine.Pacer, cancellationToken);
+        await WaitAsync(workers, Whole / 3, cancellationToken).ConfigureAwait(false);
+        Unfinished?.Add("stateless workers that did not deactivate in time to flush", workers());
 
         var unsaved = await handOvers.DeactivateAllAsync(Patience, cancellationToken).ConfigureAwait(false);
         Unfinished?.Add("grains that did not deactivate in time to save", unsaved);

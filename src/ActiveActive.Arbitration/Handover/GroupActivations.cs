@@ -62,7 +62,7 @@ internal sealed class GroupActivations(GroupId id, OwnershipEngine engine)
             var before = Admission.Departure?.Version;
             var ruling = Admission.Decide(
                 engine.Machine, engine.Now, call,
-                new(activation.Lease?.Held.Holder, activation.Running, activation.WaitsForOthers, activation.Relay is { HasMigrated: true }));
+                new(activation.Lease?.Held.Holder, activation.Running, activation.WaitsForOthers, activation.Relay?.HasMigrated == true));
             if (Admission.Departure?.Version != before) Wake();
             if (ruling.Kind != RulingKind.Wait) return (ruling, null);
 

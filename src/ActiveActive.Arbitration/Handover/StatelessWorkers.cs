@@ -21,11 +21,13 @@ internal sealed class StatelessWorkers(SharedGrains grains) : IConfigureGrainTyp
     }
 
     /// <summary>Begins to deactivate those that are active now.</summary>
+    /// <param name="pacer">The silo's.</param>
+    /// <param name="late">The token of their <c>OnDeactivateAsync</c>.</param>
     /// <returns>Tells how many of them are left.</returns>
-    public Func<long> Deactivate(Pacer pacer)
+    public Func<long> Deactivate(Pacer pacer, CancellationToken late)
     {
         List<IGrainContext> left = [.. _active.Keys];
-        foreach (var worker in left) pacer.Post(Pacer.Deactivations, () => worker.Scheduler.QueueAction(() => Deactivate(worker)));
+        foreach (var worker in left) pacer.Post(Pacer.Deactivations, () => worker.Scheduler.QueueAction(() => Deactivate(worker, late)));
         return () =>
         {
             left.RemoveAll(worker => !_active.ContainsKey(worker));
@@ -34,14 +36,14 @@ internal sealed class StatelessWorkers(SharedGrains grains) : IConfigureGrainTyp
     }
 
     /// <summary>A tick waits behind the calls that are queued, which no other silo of the site might be left to run.</summary>
-    private void Deactivate(IGrainContext worker)
+    private void Deactivate(IGrainContext worker, CancellationToken late)
     {
         if (!_active.ContainsKey(worker)) return;
         worker.ActivationServices.GetRequiredService<ITimerRegistry>().RegisterGrainTimer(
             worker,
-            static (own, _) =>
+            (own, _) =>
             {
-                own.Deactivate(Deactivations.Stopping, CancellationToken.None);
+                own.Deactivate(Deactivations.Stopping, late);
                 return Task.CompletedTask;
             },
             worker, new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan));

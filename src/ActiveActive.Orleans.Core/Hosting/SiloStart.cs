@@ -53,9 +53,9 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
 
         LogUnfinished(logger, settings.Silo.Name, work);
 
-        // A silo in memory shares its process with a test.
+        // Several sites in memory share their process with a test.
         if (_run is not null) _run.ExitCode = HostProgram.WorkUnfinished;
-        else if (settings.Memory is null) Environment.ExitCode = HostProgram.WorkUnfinished;
+        else if (settings.Memory is not { Others.Count: > 0 }) Environment.ExitCode = HostProgram.WorkUnfinished;
         return Task.CompletedTask;
     }
 

@@ -2,6 +2,7 @@ using ActiveActive.Operations;
 using ActiveActive.Testing;
 using ActiveActive.Tests.FarSites;
 using ActiveActive.Tests.ManySites;
+using ActiveActive.Tests.Sharing;
 
 namespace ActiveActive.Tests.Habits;
 
@@ -24,6 +25,19 @@ public sealed class GracefulStopTests
         });
 
         Assert.Equal((expected, isStuck), (exitCode, log.ToString().Contains("did not deactivate in time to save: 1")));
+    }
+
+    [Fact]
+    public async Task Worker_NeverFinishesItsFlush_IsCounted()
+    {
+        using var log = new TestLog();
+        await using var sites = await ScriptedSites.StartSharedAsync(
+            silo => silo.AddMemoryGrainStorage(Paged.Provider).Services.AddSingleton(log.Of("silo")), ("Silo:ShutdownTimeout", "3s"));
+        await sites.B.Grains.Script<PageWorker>("x").ReadAsync(g => g.OnDeactivate = () => new Signal().Task);
+
+        await sites.B.StopAsync();
+
+        Assert.Contains("did not deactivate in time to flush: 1", log.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]

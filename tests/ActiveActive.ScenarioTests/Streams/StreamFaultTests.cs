@@ -201,14 +201,15 @@ public sealed class StreamFaultTests
         Until.TrueAsync(kind, () => sites.A.Services.GetRequiredService<Checkup>().Read().Any(found => found.Kind == kind));
 
     private static Task<ScriptedSites> StartAsync(
-        Action<StreamPullingAgentOptions>? agent = null, TimeSpan? retention = null, TestLog? log = null, string silence = "1m") => ScriptedSites.StartSharedAsync(
-        silo =>
-        {
-            silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").Services.Configure("news", agent ?? (_ => { }))
-                .Configure<StreamCacheEvictionOptions>("news", o => o.DataMinTimeInCache = retention ?? o.DataMinTimeInCache);
-            if (log is not null) silo.Services.AddSingleton(log.Of("silo"));
-        },
-        ("Streams:MaxBacklogBytes", "65536"), ("Strong:PeerSilence", silence));
+        Action<StreamPullingAgentOptions>? agent = null, TimeSpan? retention = null, TestLog? log = null, string silence = "1m") =>
+        ScriptedSites.StartSharedAsync(
+            silo =>
+            {
+                silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").Services.Configure("news", agent ?? (_ => { }))
+                    .Configure<StreamCacheEvictionOptions>("news", o => o.DataMinTimeInCache = retention ?? o.DataMinTimeInCache);
+                if (log is not null) silo.Services.AddSingleton(log.Of("silo"));
+            },
+            ("Streams:MaxBacklogBytes", "65536"), ("Strong:PeerSilence", silence));
 
     private sealed class NoCheckpoints : IStreamQueueCheckpointerFactory, IStreamQueueCheckpointer<string>
     {

@@ -1,3 +1,4 @@
+using ActiveActive.Replication;
 using ActiveActive.Tests.Habits;
 
 namespace ActiveActive.Tests.Sharing;
