@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActiveActive.Silo;
 using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
 using Microsoft.Extensions.DependencyInjection;
@@ -6,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ActiveActive.Tests.Replication;
 
-/// <summary>The link in memory, which has no limit, with the real link's limit on the payloads of replication.</summary>
+/// <summary>The link in memory, with a lower limit on the payloads of replication alone.</summary>
 internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : ISiteLink
 {
     /// <summary>An answer that would miss its deadline at this rate fails at once.</summary>
@@ -23,9 +24,17 @@ internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : 
     /// <param name="unknown">Handlers that the other site lacks, as an earlier release does.</param>
     public static void Use(ISiloBuilder silo, int bytes, params string[] unknown) => silo.Services
         .PostConfigure<SiteLinkOptions>(options => options.MaxPayloadBytes = bytes)
+        .Replace(ServiceDescriptor.Singleton(WithDefaultLimits))
         .Replace(ServiceDescriptor.Singleton<ISiteLink>(all => new NarrowLink(all.GetRequiredService<VolatileLink>(), bytes, unknown)));
 
     public ISiteLinkPeer GetPeer(SiteId site) => new Peer(this, link.GetPeer(site), bytes, unknown);
+
+    private static VolatileLink WithDefaultLimits(IServiceProvider services)
+    {
+        var settings = services.GetRequiredService<SiloSettings>();
+        return ActivatorUtilities.CreateInstance<VolatileLink>(
+            services, settings.Site, settings.Silo.Name, settings.Memory!.Others, settings.Memory.World.Links, new SiteLinkOptions());
+    }
 
     private sealed class Peer(NarrowLink link, ISiteLinkPeer peer, int bytes, string[] unknown) : ISiteLinkPeer
     {
