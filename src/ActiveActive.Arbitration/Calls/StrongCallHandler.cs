@@ -106,6 +106,11 @@ internal sealed partial class StrongCallHandler(
                 return await JoinAsync(sender, target, invokable, options, attempt);
             return Response.FromResult(await sender.InvokeMethodAsync<object>(target, invokable, options));
         }
+        catch (TimeoutException late) when (late.InnerException?.GetType().Namespace == "Polly.Timeout")
+        {
+            // Orleans' placement has timed out, with a cause that it cannot serialize.
+            return Response.FromException(new TimeoutException(late.Message));
+        }
         catch (Exception error)
         {
             return Response.FromException(error);
