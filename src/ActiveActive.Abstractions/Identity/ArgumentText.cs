@@ -28,6 +28,24 @@ internal static class ArgumentText
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
+    /// <summary>That text for <see cref="DecimalSpellings"/>; null if it has no decimal.</summary>
+    public static string? MarkDecimals(byte[] written, ReadOnlySpan<object?> values)
+    {
+        string[]? parts = null;
+        for (var i = 0; i < values.Length; i++)
+            if (values[i] is not (string or int or long) && DecimalsIn(values[i]).ToArray() is [_, ..] numbers)
+            {
+                parts ??= Encoding.UTF8.GetString(written).Split(Separator);
+                parts[i + 1] = DecimalSpellings.Marked(parts[i + 1], numbers);
+            }
+
+        return parts is null ? null : string.Join(Separator, parts);
+    }
+
+    private static IEnumerable<decimal> DecimalsIn(object? value) => value is decimal number ? [number]
+        : value is null || ArgumentValues.IsScalar(value) ? []
+        : ArgumentValues.FieldsOf(value.GetType()).SelectMany(field => DecimalsIn(field.GetValue(value)));
+
     private static bool IsWhole(string text) => !text.Contains(Separator, StringComparison.Ordinal) && KeyText.IsWellFormed(text);
 
     private static string? TextOf(object value)

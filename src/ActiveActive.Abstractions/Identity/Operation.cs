@@ -21,6 +21,9 @@ public readonly record struct Operation
     /// <summary>First 64 bits of the SHA-256 of its content; 0 when none was given.</summary>
     public ulong Digest { get; }
 
+    /// <summary>Its content for <see cref="DecimalSpellings"/>; null if it has only one spelling.</summary>
+    internal string? Spelling { get; private init; }
+
     /// <summary>An operation with its content.</summary>
     /// <param name="id">The caller's id; may be none.</param>
     /// <param name="change">Name of the change.</param>
@@ -30,9 +33,18 @@ public readonly record struct Operation
     public static Operation Of(OperationId id, string change, params ReadOnlySpan<object?> values)
     {
         if (id.IsNone) return default;
-        var content = ArgumentText.TryWrite(change, values) ?? ArgumentValues.Write(change, values);
-        return new Operation(id, BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(content)));
+        return ArgumentText.TryWrite(change, values) is { } text
+            ? new(id, DigestOf(text)) { Spelling = ArgumentText.MarkDecimals(text, values) }
+            : new(id, DigestOf(ArgumentValues.Write(change, values)));
     }
+
+    /// <summary>Whether a stored digest is that of the same change: <c>5m</c> and <c>5.00m</c> are the same amount.</summary>
+    internal bool Matches(ulong stored) => stored == Digest || IsSpelling(Spelling, stored);
+
+    internal static bool IsSpelling(string? of, ulong stored) =>
+        of is not null && DecimalSpellings.Of(of).Any(text => DigestOf(Encoding.UTF8.GetBytes(text)) == stored);
+
+    private static ulong DigestOf(byte[] content) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(content));
 
     /// <summary>An operation with an id but no digest.</summary>
     public static Operation FromOperationId(OperationId id) => new(id, 0);

@@ -147,7 +147,7 @@ public static class StrongStateChanges
                 return (next, new Answered<TResult>(operation.Digest, result));
             },
             operation.Id, cancellationToken);
-        return written.Arguments == operation.Digest
+        return operation.Matches(written.Arguments)
             ? written.Result : throw new ConflictException($"operation '{operation.Id}' was already used for a different change.");
     }
 

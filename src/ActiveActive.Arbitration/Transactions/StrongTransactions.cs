@@ -126,7 +126,7 @@ internal sealed class StrongTransactions(
     private (bool, TResult?) Told<TResult>(CommitRecord? committed, OperationId id) =>
         committed is null ? (false, default) : (true, ResultOf<TResult>(committed, id));
 
-    private TResult Repeat<TResult>(CommitRecord committed, Operation operation) => committed.Digest == operation.Digest
+    private TResult Repeat<TResult>(CommitRecord committed, Operation operation) => operation.Matches(committed.Digest)
         ? ResultOf<TResult>(committed, operation.Id)
         : throw new ConflictException($"operation '{operation.Id}' was used for another transaction.");
 

@@ -98,7 +98,13 @@ public sealed class RemoteAcknowledgementException(string message, Exception? in
 /// <param name="Fingerprint">Digest of the operation's content; the same id with another fingerprint causes a
 /// <see cref="ConflictException"/>.</param>
 /// <param name="Ack">When it is acknowledged.</param>
-public readonly record struct ReplicatedWrite(OperationId Operation = default, ulong Fingerprint = 0, Ack Ack = Ack.Local);
+public readonly record struct ReplicatedWrite(OperationId Operation = default, ulong Fingerprint = 0, Ack Ack = Ack.Local)
+{
+    internal string? Spelling { get; private init; }
+
+    internal static ReplicatedWrite Of(Operation operation, Ack ack) =>
+        new(operation.Id, operation.Digest, ack) { Spelling = operation.Spelling };
+}
 
 /// <summary>Methods to change a grain's replicated state. Strong state uses the same names.</summary>
 public static class ReplicatedStateChanges
@@ -186,7 +192,7 @@ public static class ReplicatedStateChanges
     /// <exception cref="ArgumentException">The state merges by itself, and has its own methods.</exception>
     public static Task<bool> ClearAsync<T>(this IReplicatedState<T> state, Operation operation = default, Ack ack = Ack.Local)
         where T : class => state is ReplicatedClassState<T> ofClass
-        ? ofClass.ClearAsync(new ReplicatedWrite(operation.Id, operation.Digest, ack))
+        ? ofClass.ClearAsync(ReplicatedWrite.Of(operation, ack))
         : throw new ArgumentException($"a {typeof(T).Name} is not a state class of a grain: empty it in a change.", nameof(state));
 
     /// <summary>Do not use: an async change would be written before it has finished.</summary>
@@ -206,7 +212,7 @@ public static class ReplicatedStateChanges
         if (cancellationToken.IsCancellationRequested) return Task.FromCanceled<bool>(cancellationToken);
         return ToldFailures.TellAsync(
             state.ApplyAsync(
-                operation.Id.IsNone ? change : Remembered, new ReplicatedWrite(operation.Id, operation.Digest, ack),
+                operation.Id.IsNone ? change : Remembered, ReplicatedWrite.Of(operation, ack),
                 CancellationToken.None));
 
         // Remembered even though nothing changed: a retry must not undo later writes.

@@ -106,7 +106,10 @@ internal sealed partial class ReplicatedStateFacet<T>
                 using var pump = caller.Enter();
                 return mutation(value, context);
             },
-            write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint);
+            write.Operation.IsNone ? null : OperationMemory.DigestOf(write.Operation), write.Fingerprint)
+        {
+            Spelling = write.Spelling,
+        };
         var step = CallEffects.Current?.BeginStep();
         var isFormatKnown = _runtime.Formats.HasAsked;
         ChangeOutcome outcome;

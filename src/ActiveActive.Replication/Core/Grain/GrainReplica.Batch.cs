@@ -90,7 +90,7 @@ public sealed partial class GrainReplica<T>
     private bool TryAnswer(ReplicaChange<T> change, DateTimeOffset now)
     {
         if (change is not LocalChange<T> { Operation: { } operation } local || !TryFind(operation, now, out var fingerprint)
-            || fingerprint != local.Fingerprint) return false;
+            || !local.Matches(fingerprint)) return false;
         change.Complete(ChangeOutcome.AlreadyApplied, null);
         return true;
     }
@@ -138,7 +138,7 @@ public sealed partial class GrainReplica<T>
     {
         if (change.Operation is { } operation && TryFind(batch, operation, now, out var fingerprint))
         {
-            return fingerprint == change.Fingerprint
+            return change.Matches(fingerprint)
                 ? ChangeOutcome.AlreadyApplied
                 : throw new ConflictException("the operation id was used for another change.");
         }

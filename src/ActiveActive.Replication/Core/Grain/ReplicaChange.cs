@@ -55,6 +55,10 @@ public abstract class LocalChange<T>(
 
     /// <summary>A digest of the operation's content.</summary>
     public ulong Fingerprint => fingerprint;
+
+    internal string? Spelling { get; init; }
+
+    internal bool Matches(ulong stored) => stored == fingerprint || ActiveActive.Operation.IsSpelling(Spelling, stored);
 }
 
 /// <summary>What another site wrote: a delta, or a whole state, which is the same thing.</summary>
