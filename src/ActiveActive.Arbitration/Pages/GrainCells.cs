@@ -13,6 +13,8 @@ internal sealed class GrainCells(OwnershipEngine engine, IHoldLease lease, Grain
 
     public GrainId Grain => grain;
 
+    public long Epoch => lease.Held.Token.Epoch;
+
     public int MaxBytes => engine.Format.MaxStateBytes;
 
     /// <summary>The setting that limits it.</summary>

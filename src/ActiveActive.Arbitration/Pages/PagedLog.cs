@@ -34,9 +34,12 @@ internal sealed class PagedLog(GrainCells cells, string name)
     }
 
     /// <summary>Commits all of the entries, the note and the envelope, or nothing.</summary>
-    public async Task AppendAsync(IEnumerable<ReadOnlyMemory<byte>> entries, ReadOnlyMemory<byte> note = default, Envelope? envelope = null)
+    public async Task AppendAsync(
+        IEnumerable<ReadOnlyMemory<byte>> entries, ReadOnlyMemory<byte> note = default, Envelope? envelope = null, long notBefore = 0)
     {
-        var (first, (next, pages)) = (Head.NextPage, Head.Append(entries));
+        var (first, (skipped, closed)) = (Head.NextPage, Head.SkipTo(notBefore));
+        var (next, pages) = skipped.Append(entries);
+        pages = [.. closed, .. pages];
         for (var i = 0; i < pages.Count; i++) await cells.WriteAsideAsync(PageName(first + i), pages[i].Encode());
         await CommitAsync(next with { Note = note }, envelope);
         if (pages.Count > 0) Cache(next.NextPage - 1, pages[^1]);
@@ -51,18 +54,22 @@ internal sealed class PagedLog(GrainCells cells, string name)
         if (_cached.Find(cached => cached.Page.Has(position)).Page is { } known) return known;
         var (low, high, start, end) = (head.FirstPage, head.NextPage - 1, head.Start, head.Tail.Start);
         var before = _cached.Find(cached => cached.Page.End == position);
+        var hasAllPages = true;
         for (var reads = 0; low <= high; reads++)
         {
             // Most readers go on where a page has ended. Otherwise entries are taken to be of like size, until that has failed too often.
             var share = reads < MostGuesses ? (double)(position - start) / (end - start) : 0.5;
-            var number = reads == 0 && before.Page is not null ? before.Number + 1 : low + (long)(share * (high - low + 1));
+            var number = reads == 0 && before.Page is not null ? Math.Min(before.Number + 1, high)
+                : low + (long)(share * (high - low + 1));
             var page = await ReadPageAsync(number);
+            hasAllPages &= page is not null;
             if (page is null || page.End <= position) (low, start) = (number + 1, page?.End ?? start);
             else if (position < page.Start) (high, end) = (number - 1, page.Start);
             else return Cache(number, page);
         }
 
-        return position < Head.Start ? null : throw cells.Unreadable(name, $"no page has entry {position}.");
+        return position < Head.Start ? null
+            : hasAllPages ? new(end, []) { IsGap = true } : throw cells.Unreadable(name, $"no page has entry {position}.");
     }
 
     /// <summary>Drops the oldest pages, and at last the tail, as long as they are over.</summary>

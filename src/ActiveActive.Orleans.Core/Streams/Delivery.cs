@@ -145,7 +145,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private async ValueTask<(List<IBatchContainer> Batches, long End)> ReadAsync()
     {
         var (batches, end, most) = (new List<IBatchContainer>(), Position, Math.Max(1, stream.Provider.Delivery.BatchContainerBatchSize));
-        for (var page = await stream.Log.FindAsync(end); end < page?.End && batches.Count < most; end++)
+        var page = await stream.Log.FindAsync(end);
+        if (page is { IsGap: true }) return (batches, page.End);
+        for (; end < page?.End && batches.Count < most; end++)
         {
             var batch = stream.Provider.Decode(stream.Id, end, StreamEntry.Decode(page[end]));
             if (!stream.Provider.Passes(batch, subscriber)) continue;

@@ -39,7 +39,8 @@ internal sealed class StreamBacklog(GrainCells cells, IReadOnlyCollection<Delive
         // As in Orleans' memory streams, tokens start from the time. So they keep rising although an idle stream is deleted.
         var other = await Log.OpenAsync(Math.Max(least, time.GetUtcNow().UtcTicks));
         if (other is { Bytes.IsEmpty: false }) throw cells.Unreadable(Name, "it is no log.");
-        Progress = other is null ? cells.Decode(Name, Log.Head.Note, StreamProgress.Decode) : StreamProgress.At(Log.Head.Start);
+        Progress = other is null ? cells.Decode(Name, Log.Head.Note, StreamProgress.Decode)
+            : StreamProgress.At(Log.Head.Start).Under(cells.Epoch);
         IsBusy = _isListed = !IsEmpty;
     }
 
@@ -82,7 +83,7 @@ internal sealed class StreamBacklog(GrainCells cells, IReadOnlyCollection<Delive
         await SaveAsync();
         var (needed, now, start) = (LeastOf(deliveries), time.GetUtcNow().ToUnixTimeMilliseconds(), Log.Head);
         await Log.TrimAsync((left, page) => IsOneStep(start, left) && page.End <= needed
-            && now - StreamEntry.Decode(page.Entries[^1]).At >= retention.TotalMilliseconds);
+            && (page.IsGap || now - StreamEntry.Decode(page.Entries[^1]).At >= retention.TotalMilliseconds));
         if (!IsEmpty) return;
         // The other site's reader may bring a hub's events again at any time.
         if (Progress.Taken.Count == 0) await Log.DeleteAsync([]);
@@ -99,8 +100,11 @@ internal sealed class StreamBacklog(GrainCells cells, IReadOnlyCollection<Delive
 
     private async Task CommitAsync(List<ReadOnlyMemory<byte>> entries, StreamProgress next)
     {
-        next = next.With([.. deliveries.Select(one => (one.Subscriber, one.Position))], Log.Head.End);
-        await Log.AppendAsync(entries, next.Encode());
+        next = next.With([.. deliveries.Select(one => (one.Subscriber, one.Position))], Log.Head.End)
+            .Under(entries.Count > 0 ? cells.Epoch : Progress.Epoch);
+        // Subscribers would take new events at the positions of lost ones for repeats. No position has overtaken the time (S29).
+        var first = entries.Count > 0 && Progress.MayHaveGoneBack(cells.Epoch) ? time.GetUtcNow().UtcTicks : 0;
+        await Log.AppendAsync(entries, next.Encode(), notBefore: first);
         Progress = next;
     }
 

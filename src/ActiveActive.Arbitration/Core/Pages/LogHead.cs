@@ -65,8 +65,15 @@ internal sealed record LogHead(long Start, LogPage Tail)
     }
 
     /// <summary>Drops the oldest page, or the tail if there is none.</summary>
-    public LogHead Without(LogPage oldest) => FirstPage == NextPage
+    public LogHead Without(LogPage oldest) => oldest.IsGap ? this with { Start = oldest.End }
+        : FirstPage == NextPage
         ? Emptied() : this with { Start = oldest.End, FirstPage = FirstPage + 1, BytesInPages = BytesInPages - oldest.Bytes };
+
+    /// <summary>Leaves the positions up to a later one unused.</summary>
+    /// <returns>The next head, and the page that its tail has become, if any.</returns>
+    public (LogHead Head, IReadOnlyList<LogPage> Pages) SkipTo(long position) => position <= End ? (this, [])
+        : Tail.Entries.Count == 0 ? (this with { Tail = new(position, []) }, [])
+        : (this with { Tail = new(position, []), NextPage = NextPage + 1, BytesInPages = Bytes }, [Tail]);
 
     public LogHead Emptied() => this with { Start = End, Tail = new(End, []), FirstPage = NextPage, BytesInPages = 0 };
 }

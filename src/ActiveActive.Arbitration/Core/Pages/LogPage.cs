@@ -11,6 +11,9 @@ internal sealed record LogPage(long Start, IReadOnlyList<ReadOnlyMemory<byte>> E
 
     public long End => Start + Entries.Count;
 
+    /// <summary>Whether it stands for unused positions before <see cref="End"/>. Such a page is not stored.</summary>
+    public bool IsGap { get; init; }
+
     public long Bytes => Entries.Sum(SizeOf);
 
     public ReadOnlyMemory<byte> this[long position] => Entries[(int)(position - Start)];

@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Silo.Streams;
 
@@ -15,6 +16,12 @@ internal sealed record StreamProgress(long Common, IReadOnlyDictionary<string, l
 
     /// <summary>Each start of a reader can add one. No reader lags behind so many starts of the other.</summary>
     private const int MostRanges = 32;
+
+    /// <summary>No subscriber has this key, and earlier releases pass over it.</summary>
+    private const string EpochKey = "epoch";
+
+    /// <summary>That of the hold which appended last; 0 if it was below any leap, or an earlier release has written since.</summary>
+    public long Epoch => Others.GetValueOrDefault(EpochKey);
 
     public static StreamProgress At(long position) => new(position, new Dictionary<string, long>(), []);
 
@@ -37,6 +44,14 @@ internal sealed record StreamProgress(long Common, IReadOnlyDictionary<string, l
         return writer.Each(Others, other => writer.Text(other.Key).Long(other.Value))
             .Each(Taken, range => writer.Text(range.Partition).Long(range.First).Long(range.Last)).ToArray();
     }
+
+    /// <summary>
+    /// Whether later entries may have been delivered and lost: epochs leap at a promotion, a restore or a forced takeover.
+    /// </summary>
+    public bool MayHaveGoneBack(long epoch) => epoch - Epoch >= OwnershipRepair.Leap;
+
+    public StreamProgress Under(long epoch) =>
+        epoch < OwnershipRepair.Leap ? this : this with { Others = new Dictionary<string, long>(Others) { [EpochKey] = epoch } };
 
     /// <summary>The position of the next entry that a subscriber gets.</summary>
     public long Of(Subscriber subscriber) => Others.TryGetValue(subscriber.Key, out var own) ? own : Math.Max(Common, subscriber.From);
