@@ -16,6 +16,10 @@ internal sealed class FarReads(FarSiteRuntime far, IStrongStateCodec codec, ISer
 
     private delegate object? Opener(byte[] stored, StrongStateAttribute state, IStrongStateCodec codec);
 
+    /// <summary>Ours are about owners. Resolved late: one of them depends on this class.</summary>
+    private IIncomingGrainCallFilter[] Filters =>
+        field ??= [.. services.GetServices<IIncomingGrainCallFilter>().Where(filter => filter.GetType().Assembly != GetType().Assembly)];
+
     /// <summary>What keeps a class with the attribute from being read this way; null if nothing does.</summary>
     public static string? FindProblem(Type grainClass) =>
         grainClass.GetConstructors() is not [var constructor] ? "it must have one public constructor"
@@ -39,7 +43,7 @@ internal sealed class FarReads(FarSiteRuntime far, IStrongStateCodec codec, ISer
             [.. reader.Constructor.GetParameters().Select(p => p.IsDefined(typeof(StrongStateAttribute)) ? states[next++] : Service(p))],
             null);
         request.SetTarget(new Target(grain));
-        await call.Invoke();
+        await new FarCall(call, grain, Filters).Invoke();
         return true;
 
         object? Service(ParameterInfo parameter) => parameter.GetCustomAttribute<FromKeyedServicesAttribute>() is { } keyed
