@@ -134,6 +134,8 @@ services:
     build: { context: .., target: operator }
     restart: on-failure
     command: [create, --wait, "120"]
+    # For Silo__ServiceId.
+    env_file: *silo-settings
     depends_on:
       store-a: { condition: service_healthy }
       etcd-a: { condition: service_healthy }

@@ -38,6 +38,14 @@ public sealed class ScriptedStoreOptions
     [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
     public StoreStandings? Standings { get; set; }
 
+    /// <summary>What each server is compared with before it is written to; null for tools, which look once.</summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public StoreClaim? Claim { get; internal set; }
+
+    /// <summary>Whether nothing will be written. Connecting then writes nothing either, and needs no right to.</summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public bool OnlyReads { get; internal set; }
+
     /// <summary>The kind of store that the connection string is for; null for Redis.</summary>
     internal IStoreProvider? Provider { get; set; }
 

@@ -62,6 +62,9 @@ public sealed class TestSite
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         for (var i = 0; i < _count; i++) await StartSiloAsync(i, cancellationToken).ConfigureAwait(false);
+        // Before its first look at the arbiter a silo knows no group, and whatever a test asks of all groups would hold.
+        if (Services.GetService<StrongStateRuntime>() is { } strong)
+            await strong.Engine.Locator.ListAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Starts a further silo.</summary>

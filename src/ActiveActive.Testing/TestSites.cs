@@ -114,14 +114,7 @@ public sealed class TestSites : IAsyncDisposable
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(sites);
-        options ??= new TwoSitesOptions();
-        string[] declared = [.. sites, .. later];
-        string[] ids = [.. declared.Select(id => id.EndsWith(Far, StringComparison.Ordinal) ? id[..^Far.Length] : id)];
-        string[] far = [.. ids.Except(declared)];
-        if (far.Length > 1) throw new ArgumentException("only one site can be far.", nameof(sites));
-        var started = new TestSites(Check(ids, options), options, configure);
-        if (far is [var one])
-            foreach (var site in started.All) site.Settings["FarSite:Site"] = one;
+        var started = Prepare([.. sites, .. later], configure, options ?? new());
         try
         {
             TestSite[] first = [.. started.All.SkipLast(later.Length)];
@@ -155,6 +148,19 @@ public sealed class TestSites : IAsyncDisposable
             throw new TimeoutException(
                 $"the sites did not get each other's writes within {Patience}" + (isCut ? ": the network between them is cut." : "."));
         }
+    }
+
+    /// <summary>Sites of which none runs, with empty stores and no groups, as an operator finds them before the first start.</summary>
+    internal static TestSites Prepare(string[] sites, Action<ISiloBuilder>? configure, TwoSitesOptions options)
+    {
+        string[] ids = [.. sites.Select(id => id.EndsWith(Far, StringComparison.Ordinal) ? id[..^Far.Length] : id)];
+        string[] far = [.. ids.Except(sites)];
+        if (far.Length > 1) throw new ArgumentException("only one site can be far.", nameof(sites));
+        var prepared = new TestSites(Check(ids, options), options, configure);
+        if (far is [var one])
+            foreach (var site in prepared.All)
+                site.Settings["FarSite:Site"] = one;
+        return prepared;
     }
 
     private static SiteId[] Check(string[] sites, TwoSitesOptions options)

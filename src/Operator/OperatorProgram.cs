@@ -18,12 +18,17 @@ public static class OperatorProgram
         CancellationToken cancellationToken)
     {
         var common = new CommonOptions(output, error, environment);
+        return ClientProgram.RunAsync("operator", Define(common), common, args, output, error, cancellationToken);
+    }
+
+    internal static RootCommand Define(CommonOptions common)
+    {
         var root = new RootCommand(
             "Works directly on the arbiter and the stores: ownership of strong state, backup, restore and moving. Also imports existing "
             + "state. Exit codes: 0 success, 1 failure, 2 usage error.");
         common.AddTo(root);
         new OwnershipCommands(common).AddTo(root);
         new ImportCommand(common).AddTo(root);
-        return ClientProgram.RunAsync("operator", root, common, args, output, error, cancellationToken);
+        return root;
     }
 }

@@ -63,11 +63,10 @@ internal sealed class OwnershipCommands
     };
     private readonly Option<string[]> _providers = new("--provider")
     { Description = "assembly with a provider of another kind of store or arbiter", HelpName = "FILE", Recursive = true };
-    private readonly Option<string> _service = new(
-        "--service-id")
+    private readonly Option<string?> _service = new("--service-id")
     {
-        Description = "service id of the installation", HelpName = "ID", Recursive = true,
-        DefaultValueFactory = _ => "shop"
+        Description = "service id (default: the backup's or the arbiter's, else env Silo__ServiceId, the local world's, or shop)",
+        HelpName = "ID", Recursive = true,
     };
     private readonly Option<GivenTime?> _lease = Durations.Option(
         "--lease", "longest lease any silo is configured with", ("100ms", "10m"), $"{new GivenTime(new LeaseTimings().Duration)}")
@@ -139,7 +138,9 @@ internal sealed class OwnershipCommands
         {
             var number = parsed.GetValue(count);
             using var arbiter = Arbiter(parsed, parsed.Time(wait));
-            var sites = Access(parsed).AllStores().Select(site => site with
+            var given = await Access(parsed).LookAsync(arbiter.Client, stop).ConfigureAwait(false);
+            await RequireNewAsync(given, stop).ConfigureAwait(false);
+            var sites = given.All.Select(site => site with
             {
                 CallTimeout = _common.Timeout(parsed),
                 Needed = StoreDurability.PowerLoss,
@@ -154,6 +155,18 @@ internal sealed class OwnershipCommands
             return ClientProgram.Ok;
         });
         return command;
+    }
+
+    /// <summary>Once all groups exist nothing is written, and the stores need not be up.</summary>
+    private static async Task RequireNewAsync(GivenStores given, CancellationToken stop)
+    {
+        if (given.View!.Listing.Any(entry => entry.Key == OwnershipKeys.Group(new(0)))) return;
+        foreach (var set in given.All)
+        {
+            await given.RequireAsync(set.Site.Value, stop, mayBeEmpty: true).ConfigureAwait(false);
+            if ((await set[0].ReadUseAsync(stop).ConfigureAwait(false)).Restoring is { Length: > 0 } closed)
+                throw new ConflictException($"the store of site {set.Site} is refused: {Incarnations.WhyClosed(closed)}");
+        }
     }
 
     private Command TakeOver()
@@ -176,7 +189,7 @@ internal sealed class OwnershipCommands
             using var arbiter = Arbiter(parsed);
             if (!SiteId.TryParse(parsed.GetValue(site), out var id))
                 throw new UsageException($"'{parsed.GetValue(site)}' is not a site id.");
-            await using var store = await ConnectAsync(parsed, id, arbiter, stop).ConfigureAwait(false);
+            await using var store = await ConnectAsync(parsed, id, arbiter, mayFence: false, stop).ConfigureAwait(false);
             var force = new ForcedTakeOver(arbiter.Register, LeaseSpan(parsed), TimeProvider.System);
             var cost = await force.LookAsync(new GroupId(parsed.GetValue(group)), store, stop).ConfigureAwait(false);
             if (parsed.GetValue(epoch) is not { } expected)
@@ -222,7 +235,8 @@ internal sealed class OwnershipCommands
             var stores = new List<StoredGroupLogs>();
             try
             {
-                foreach (var site in sites) stores.Add(await ConnectAsync(parsed, site.Site, arbiter, stop).ConfigureAwait(false));
+                foreach (var site in sites)
+                    stores.Add(await ConnectAsync(parsed, site.Site, arbiter, mayFence: true, stop).ConfigureAwait(false));
                 var nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
                 var repair = new PowerLossRepair(arbiter.Register, stores, LeaseSpan(parsed), nonce, TimeProvider.System)
                 {
@@ -280,8 +294,17 @@ internal sealed class OwnershipCommands
     private TimeSpan LeaseSpan(ParseResult parsed) =>
         new LeaseTimings { Duration = parsed.Time(_lease) }.ChallengerSpan;
 
-    private Task<StoredGroupLogs> ConnectAsync(ParseResult parsed, SiteId site, OpenArbiter arbiter, CancellationToken stop) =>
-        StoredGroupLogs.ConnectAsync(BackupCommands.SiteOf(site.Value, Access(parsed).AllStores()), arbiter.Client, stop);
+    private async Task<StoredGroupLogs> ConnectAsync(
+        ParseResult parsed, SiteId site, OpenArbiter arbiter, bool mayFence, CancellationToken stop)
+    {
+        var given = await Access(parsed).LookAsync(arbiter.Client, stop).ConfigureAwait(false);
+        var set = await (given with { MayBeOutdated = mayFence }).RequireAsync(site.Value, stop).ConfigureAwait(false);
+        if (new SiteChanges(given.View!.Listing).Followers.Contains(site))
+            throw new ConflictException($"site {site} is a far site: leave it out, or use 'operator far promote'. Nothing was changed.");
+        if (given.View.Groups > 0 && await set[0].ReadMarkAsync(stop).ConfigureAwait(false) is "")
+            throw new ConflictException($"no silo of site {site} has run on that store: check --store. Nothing was changed.");
+        return await StoredGroupLogs.ConnectAsync(set, arbiter.Client, stop, mayFence).ConfigureAwait(false);
+    }
 
     private OpenArbiter Arbiter(ParseResult parsed, TimeSpan? patience = null) =>
         new(Access(parsed).Connect(_common.Timeout(parsed), patience));
@@ -297,7 +320,7 @@ internal sealed class OwnershipCommands
         Certificate = (parsed.GetValue(_certificate), parsed.GetValue(_privateKey)),
         User = (parsed.GetValue(_user), parsed.GetValue(_password)),
         KeyPrefix = parsed.GetValue(_prefix)!,
-        ServiceId = parsed.GetValue(_service)!,
+        ServiceId = parsed.GetValue(_service),
         World = _common.World(parsed),
     };
 

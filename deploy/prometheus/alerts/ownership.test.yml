@@ -202,3 +202,27 @@ tests:
               runbook: docs/alerts.md#workdropped
               summary: 'Site a may have lost work that nobody waited for: stream event'
               description: It is not repeated. The silos' logs name the grains and streams.
+
+  - interval: 1m
+    input_series:
+      - { series: 'activeactive_strong_differing{site="a",instance="a-1"}', values: '0 0 3x5' }
+      - { series: 'activeactive_strong_repaired_total{site="a",instance="a-1"}', values: '0 0 3x5' }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: StrongCopiesDiffer, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: StrongCopiesDiffer
+        exp_alerts:
+          - exp_labels: { site: a, severity: critical }
+            exp_annotations:
+              runbook: docs/alerts.md#strongcopiesdiffer
+              summary: 'Site a has strong state in which the stores differ'
+              description: One copy is wrong. 'client repair' mends it, or names what needs your choice.
+      - { eval_time: 1m, alertname: StrongStateRepaired, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: StrongStateRepaired
+        exp_alerts:
+          - exp_labels: { site: a, severity: warning }
+            exp_annotations:
+              runbook: docs/alerts.md#strongstaterepaired
+              summary: 'Site a has repaired strong state that a store had lost or damaged'
+              description: Find out who changes that store, and run 'client repair' for the rest.

@@ -29,6 +29,24 @@ groups:
           summary: 'The far site lacks the strong writes of site {{ $labels.site }} of the last {{ $value | printf "%.0f" }} s{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
 
+      - alert: StrongCopiesDiffer
+        expr: sum by (site) (activeactive_strong_differing) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/alerts.md#strongcopiesdiffer
+          summary: 'Site {{ $labels.site }} has strong state in which the stores differ{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: One copy is wrong. 'client repair' mends it, or names what needs your choice.
+
+      - alert: StrongStateRepaired
+        expr: sum by (site) (increase(activeactive_strong_repaired_total[15m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/alerts.md#strongstaterepaired
+          summary: 'Site {{ $labels.site }} has repaired strong state that a store had lost or damaged{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: Find out who changes that store, and run 'client repair' for the rest.
+
       - alert: TransactionsUnfinished
         expr: sum by (site) (activeactive_strong_transactions_unfinished) > 0
         for: 5m

@@ -12,6 +12,9 @@ internal interface ISiteList
     /// <summary>The same, but also true of one that was removed.</summary>
     bool HasIncluded(SiteId site);
 
+    /// <summary>Whether work may wait for a site: it is neither removed nor far (S29).</summary>
+    bool IsNeeded(SiteId site);
+
     /// <summary>Removes a site. Idempotent.</summary>
     /// <exception cref="ConflictException">It owns strong state, or has the only copy of some.</exception>
     /// <exception cref="ActiveActiveException">The arbiter did not answer; safe to retry.</exception>
@@ -34,6 +37,10 @@ internal static class SiteLists
     /// <summary>Those that take part, or once did.</summary>
     public static SiteId[] PastAndPresent(this ISiteList? list, IEnumerable<SiteId> peers) =>
         Narrow(peers, peer => list?.HasIncluded(peer) != false);
+
+    /// <summary>Those that work may wait for. Unlike the others, it can be none.</summary>
+    public static SiteId[] Needed(this ISiteList? list, IEnumerable<SiteId> peers) =>
+        [.. list.PastAndPresent(peers).Where(peer => list?.IsNeeded(peer) != false)];
 
     private static SiteId[] Narrow(IEnumerable<SiteId> peers, Func<SiteId, bool> stays)
     {

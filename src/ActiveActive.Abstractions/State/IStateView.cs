@@ -59,4 +59,8 @@ public sealed class GrainPage<TGrain>(IReadOnlyList<TGrain> grains, string? next
     /// <summary>It reflects every write that any site acknowledged at least so long before the call.</summary>
     [Id(2)]
     public TimeSpan Staleness { get; } = staleness;
+
+    /// <summary>Grains that may belong on this page: their state cannot be read, or the condition throws on it. Usually none.</summary>
+    [Id(3)]
+    public IReadOnlyList<TGrain> Undecided { get => field ?? []; internal set; }
 }

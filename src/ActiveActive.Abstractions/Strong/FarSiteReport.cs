@@ -27,6 +27,9 @@ public sealed record FarSiteReport(string Site)
     /// <summary>False if there may be more: a holder did not answer, or has not heard from the far site.</summary>
     public bool IsComplete { get; init; }
 
+    /// <summary>It has every replicated write of the city that is older than this, in milliseconds; null if that is not known.</summary>
+    public long? ReplicatedMs { get; init; }
+
     /// <summary>Why it does not follow; null while it does.</summary>
     public string? Trouble { get; init; }
 }

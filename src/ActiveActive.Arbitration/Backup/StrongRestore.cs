@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Globalization;
+using System.Text;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
@@ -9,12 +11,16 @@ namespace ActiveActive.Arbitration;
 /// <remarks>
 /// <para>The store receives it the way a returning store receives its copy. Finally the groups are created with only this store in their
 /// sets; the other site's store joins by itself. Until then no silo can hold a group.</para>
-/// <para>Epochs start a million above the backup's, so neither we nor external systems mistake later writes of the original history for
+/// <para>Epochs start far above the backup's, so neither we nor external systems mistake later writes of the original history for
 /// this one's. An interrupted restore can be rerun. Not thread-safe.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StrongRestore
 {
+    internal const string HasGroups =
+        "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Stop all silos, "
+        + "empty the arbiter and every site's store, and start again.";
+
     private const int EpochsAhead = 1_000_000;
     private const int RecordsWaiting = 1024;
     private const int BytesWaiting = 8 << 20;
@@ -52,17 +58,16 @@ public sealed class StrongRestore
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(backup);
         ArgumentNullException.ThrowIfNull(time);
+        var epoch = await EpochAsync(arbiter, backup, time, cancellationToken).ConfigureAwait(false);
         var life = await store.ProbeAsync("restore", cancellationToken).ConfigureAwait(false);
         var holders = await Task.WhenAll(Enumerable.Range(0, backup.Groups).Select(async group => new StoreHolder(
             store is ShardedStrongStore several
                 ? await several.For(new(group)).IncarnationAsync(cancellationToken).ConfigureAwait(false) : life,
-            new Epoch(backup.Epoch + EpochsAhead), backup.Id))).ConfigureAwait(false);
+            epoch, backup.Id))).ConfigureAwait(false);
         // A later attempt has a higher number, and starts over. So does each reading of a group within the backup.
         var restore = new StrongRestore(store, arbiter, site, holders, 16 * time.GetUtcNow().ToUnixTimeMilliseconds());
         if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Key, g.Value)))
-            throw new ConflictException(
-                "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Stop all silos, "
-                + "empty the arbiter and every site's store, and start again.");
+            throw new ConflictException(HasGroups);
         await Parallel.ForEachAsync(restore._groups, cancellationToken, (group, stop) => new(group.BeginAsync(stop)))
             .ConfigureAwait(false);
         return restore;
@@ -101,6 +106,19 @@ public sealed class StrongRestore
                 throw new OutcomeUnknownException(
                     $"the arbiter did not create the groups ({commit.Status}: {commit.Reason}). Start the restore again.");
         }
+    }
+
+    /// <summary>Only the time is above what every earlier restore of any backup, and a promotion after it, has given out (S29).</summary>
+    private static async Task<Epoch> EpochAsync(
+        IArbiter arbiter, BackupHeader backup, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var view = await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false);
+        // Groups without the note are those of an earlier release's attempt, or are refused.
+        if (view.Groups > 0 && view.Listing.All(entry => entry.Key != OwnershipKeys.Restored)) return new(backup.Epoch + EpochsAhead);
+        var ofTime = (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / (10 * TimeSpan.TicksPerMicrosecond);
+        var wanted = Encoding.ASCII.GetBytes(Math.Max(backup.Epoch + EpochsAhead, ofTime).ToString(CultureInfo.InvariantCulture));
+        var kept = await arbiter.PutOnceAsync(OwnershipKeys.Restored, wanted, cancellationToken).ConfigureAwait(false);
+        return new(long.Parse(kept.Value.Span, CultureInfo.InvariantCulture));
     }
 
     private async Task FlushAsync(CancellationToken cancellationToken)

@@ -40,6 +40,7 @@ internal sealed class FarSiteRuntime(
         services.AddSingleton<IArbiter>(provider => provider.GetRequiredService<SwitchingArbiter>());
         services.AddSingleton<FarSiteRuntime>().AddHostedService(provider => provider.GetRequiredService<FarSiteRuntime>());
         services.AddSiteLinkHandler<CityFeed>(CityFeed.Name).AddSingleton<FeedServiceClient>().AddSingleton<FarReads>();
+        services.AddSiteLinkHandler<FeedRelay>(FeedRelay.Name);
         silo.AddGrainService<FeedService>();
     }
 

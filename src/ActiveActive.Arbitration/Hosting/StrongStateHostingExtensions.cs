@@ -53,7 +53,9 @@ public static class StrongStateHostingExtensions
             KeyedService.AnyKey,
             (provider, type) => StrongRelay.ExtensionOf(provider.GetRequiredService<IGrainContextAccessor>().GrainContext, (Type)type!)!);
         services.AddTransient<IConfigurationValidator, StrongStateCheck>();
+        services.AddSingleton<IDataNotes, DataNotes>();
         services.AddSiteLinkHandler<StrongStoreHandler>(StrongStoreHandler.Name);
+        services.AddSiteLinkHandler<CopyReadHandler>(CopyReadHandler.Name);
         services.AddSiteLinkHandler<GroupRequestHandler>(GroupRequestHandler.Name);
         services.AddSiteLinkHandler<StrongCallHandler>(StrongCallHandler.Name);
         services.AddSiteLinkHandler<ReminderCalls>(ReminderCalls.Name);

@@ -62,6 +62,9 @@ public sealed class StrongStateOptions
     /// </summary>
     public int MaxKeptDeletions { get; set; } = 100_000;
 
+    /// <summary>How many records a silo compares between the stores each second, in the background; 0 for none. Default 250.</summary>
+    public int ScrubStatesPerSecond { get; set; } = 250;
+
     /// <summary>Maximum reminders per group: 1 to 1,000,000, default 100,000. More are refused as overload.</summary>
     /// <remarks>Each takes some 500 bytes of its holder's memory.</remarks>
     public int MaxRemindersPerGroup { get; set; } = 100_000;
@@ -158,6 +161,7 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.Format), options.Format, 1, 2);
         Range(problems, nameof(options.ResultFilterBytes), options.ResultFilterBytes, 1 << 10, 256 << 20);
         Range(problems, nameof(options.MaxKeptDeletions), options.MaxKeptDeletions, 0, 100_000_000);
+        Range(problems, nameof(options.ScrubStatesPerSecond), options.ScrubStatesPerSecond, 0, 1_000_000);
         Range(problems, nameof(options.MaxResultBytes), options.MaxResultBytes, 0, 64 << 10);
         Range(problems, nameof(options.ResultRetention), options.ResultRetention, TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
         if (options.MaxResultsPerState != 0)

@@ -25,4 +25,19 @@ internal static class ArbiterAnswers
         ArbiterCommitStatus.Unavailable => throw new ArbiterUnreachableException($"the arbiter does not answer: {made.Reason}"),
         _ => throw new OutcomeUnknownException($"the arbiter did not confirm whether it applied the change: {made.Reason}"),
     };
+
+    /// <summary>Writes a key unless it exists, and returns what it has then.</summary>
+    public static async Task<ArbiterEntry> PutOnceAsync(
+        this IArbiter arbiter, string key, byte[] value, CancellationToken cancellationToken)
+    {
+        const int Attempts = 5;
+        for (var attempt = 0; attempt <= Attempts; attempt++)
+        {
+            if (await arbiter.RequireEntryAsync(key, cancellationToken).ConfigureAwait(false) is { Exists: true } kept) return kept;
+            await arbiter.CommitAsync(ArbiterTransaction.Empty.Put(key, ArbiterRevision.Absent, value), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        throw new OutcomeUnknownException($"the arbiter did not record {key}. It is safe to retry.");
+    }
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Concurrency;
 using Orleans.Runtime;
@@ -6,8 +7,11 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>One group, on the silo that holds it.</summary>
 [StrongPlacement, GrainType("aa.strong-group"), Reentrant]
-internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStrongGroupGrain
+internal sealed class StrongGroupGrain(StrongStateRuntime runtime, ILogger<CopyComparison> logger)
+    : Grain, IStrongGroupGrain, IGroupCopiesGrain
 {
+    private static readonly TimeSpan ComparisonStep = TimeSpan.FromSeconds(1);
+
     private GroupId Group => this.GetPrimaryKeyLong() is var key && key >= 0 && key < runtime.Groups
         ? new((int)key)
         : throw new InvalidRequestException("group", $"use 0 to {runtime.Groups - 1}.");
@@ -26,6 +30,10 @@ internal sealed class StrongGroupGrain(StrongStateRuntime runtime) : Grain, IStr
         DeactivateOnIdle();
         return runtime.Find(Group)!;
     }
+
+    public Task<ComparedStep> CompareAsync(long after, bool repairs, SiteId keep) => RequireHeld() is { IsServing: true } held
+        ? new CopyComparison(runtime.Engine, held, repairs, keep, logger).RunAsync(after, ComparisonStep)
+        : throw runtime.Engine.Locator.Refusal(Group);
 
     private HeldGroup RequireHeld()
     {

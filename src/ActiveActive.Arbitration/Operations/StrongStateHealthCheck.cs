@@ -10,6 +10,8 @@ internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHeal
     {
         var snapshot = runtime.Snapshot();
         var timings = runtime.Engine.Options.Timings;
+        if (runtime.Engine.Stores.Each.Select(store => DurableStrongStore.Behind(store)?.Admission.Mismatch).Max() is { } mismatch)
+            return Task.FromResult(HealthCheckResult.Unhealthy(mismatch));
         if (snapshot.Age > timings.HolderSpan)
         {
             // Not unready: everything else still works, and an arbiter outage would take every silo of every site out of service.
@@ -21,7 +23,9 @@ internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHeal
             return Task.FromResult(HealthCheckResult.Degraded($"the ownership state machine had to restart: {trouble}"));
         if (snapshot.Groups.Count != runtime.Groups)
             return Task.FromResult(
-                HealthCheckResult.Degraded(
+                new HealthCheckResult(
+                    // Groups may yet be created, but their number never changes.
+                    snapshot.Groups.Count == 0 ? HealthStatus.Degraded : HealthStatus.Unhealthy,
                     $"{snapshot.Groups.Count} groups are recorded and Strong:Groups is {runtime.Groups}: create "
                     + $"them, or correct the option."));
         var nobody = snapshot.Groups.Count(g => !g.IsOwnerLive);

@@ -26,7 +26,7 @@ internal sealed partial class ReminderImport(
 
     /// <summary>Fixed at the first hold: an import that has ended would not start again for a site that is added later.</summary>
     private IList<SiteId> Sites => field ??=
-        [.. runtime.Engine.Sites.PastAndPresent(runtime.Engine.Options.Sites.Where(site => site != runtime.Site)), runtime.Site];
+        [.. runtime.Engine.Sites.Needed(runtime.Engine.Options.Sites.Where(site => site != runtime.Site)), runtime.Site];
 
     private TimeProvider Clock => runtime.Engine.Clock;
 

@@ -14,6 +14,8 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     /// <summary>The longest name that an entry of the log can hold.</summary>
     private const int MaxNameBytes = ushort.MaxValue;
 
+    private readonly OtherCopies _others = new(engine, logger);
+
     /// <summary>
     /// Finds or loads a cell for a facet, and decodes its state before anyone relies on it: a failure now is known not applied.
     /// </summary>
@@ -70,7 +72,28 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     {
         List<(long, CommitBody)> tail;
         lock (engine.Gate) tail = [.. held.TailOf(name)];
-        return Continue(await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group), tail);
+        return (await ReadAsync(held, name, tail, from: null).ConfigureAwait(false)).Cell;
+    }
+
+    /// <summary>Writes a cell to all stores as one of them has it (S28).</summary>
+    /// <returns>False if it is in memory with another value, which its grain goes on from.</returns>
+    public async Task<bool> TryRepairAsync(HeldGroup held, string name, InSyncMember good)
+    {
+        StrongCell? cell = null;
+        while (cell is null)
+            cell = await LoadAsync<HeldRecords.Opaque>(held, name, HeldRecords.Opaque.Codec, borrows: true, good).ConfigureAwait(false);
+        try
+        {
+            if (good.Site == engine.Site) return await cell.Writer.TryRewriteAsync(name, expected: null).ConfigureAwait(false);
+            List<(long, CommitBody)> tail;
+            lock (engine.Gate) tail = [.. held.TailOf(name)];
+            var (right, _) = await ReadAsync(held, name, tail, good).ConfigureAwait(false);
+            return await cell.Writer.TryRewriteAsync(name, right.State).ConfigureAwait(false);
+        }
+        finally
+        {
+            Detach(cell);
+        }
     }
 
     /// <summary>Uses a cell of whatever type. If it has to be loaded for that, its grain waits until it has left memory again.</summary>
@@ -105,7 +128,8 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     }
 
     /// <returns>Null if another load of the cell came first, and has been released again.</returns>
-    private async Task<StrongCell?> LoadAsync<T>(HeldGroup held, string name, IStrongStateCodec codec, bool borrows) where T : class, new()
+    private async Task<StrongCell?> LoadAsync<T>(
+        HeldGroup held, string name, IStrongStateCodec codec, bool borrows, InSyncMember? from = null) where T : class, new()
     {
         List<(long, CommitBody)> tail;
         HeldGroup.CellLoad load;
@@ -117,10 +141,11 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
 
         StrongCell<T> cell;
+        bool wasLost;
         try
         {
-            var stored = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group);
-            cell = new(held, engine, codec, Continue(stored, tail))
+            (var stored, wasLost) = await ReadAsync(held, name, tail, from).ConfigureAwait(false);
+            cell = new(held, engine, codec, stored)
             {
                 Users = 1, Borrowed = borrows ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null,
             };
@@ -137,8 +162,48 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
             if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
             if (!isCurrent) return Use(held, name);
             held.AddCell(cell);
-            return cell;
+            if (wasLost) cell.Users++;
         }
+
+        if (wasLost) GiveBackAsync(cell).Ignore();
+        return cell;
+    }
+
+    /// <summary>If this fails, the next load or the scrub finds the same.</summary>
+    private async Task GiveBackAsync(StrongCell cell)
+    {
+        try
+        {
+            if (await cell.Writer.TryRewriteAsync(cell.Name, expected: null).ConfigureAwait(false))
+                engine.Reports.OnRepaired(1, cell.Held.Group, cell.Name, $"site {engine.Site} lacks it");
+        }
+        finally
+        {
+            Detach(cell);
+        }
+    }
+
+    /// <summary>A cell as committed, and whether the own store has lost it.</summary>
+    private async Task<(StoredCell Cell, bool WasLost)> ReadAsync(
+        HeldGroup held, string name, List<(long Place, CommitBody Body)> tail, InSyncMember? from)
+    {
+        if (from is not null) return (Continue((await _others.ReadAsync(held, from, name).ConfigureAwait(false)).Whole(), tail), false);
+        var isInTail = tail.Exists(entry => !entry.Body.IsPatch);
+        StoredCell own;
+        try
+        {
+            own = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group);
+        }
+        catch (FormatException)
+        {
+            // Patches were added to a state that had vanished.
+            if (await _others.FindAsync(held, name).ConfigureAwait(false) is not { } whole) throw;
+            return (Continue(whole, tail), !isInTail);
+        }
+
+        return own.IsDeleted && !isInTail && await _others.FindAsync(held, name).ConfigureAwait(false) is { } other
+            && other.Place >= own.Place
+            ? (Continue(other, tail), true) : (Continue(own, tail), false);
     }
 
     /// <summary>A stored cell with the entries that its store has yet to trim.</summary>

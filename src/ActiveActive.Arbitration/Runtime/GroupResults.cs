@@ -36,6 +36,8 @@ internal sealed class GroupResults(int filterBytes)
             if (_untrimmed.Remove(record.Key, out var kept) && !kept.Value.Equals(record.Value)) _untrimmed[record.Key] = kept;
     }
 
+    public bool IsInLog(UInt128 key) => _untrimmed.ContainsKey(key);
+
     public void Expire(long upTo) => _filter.Expire(upTo);
 
     /// <summary>Finds the unexpired records among some keys that were committed before this call. Any thread.</summary>

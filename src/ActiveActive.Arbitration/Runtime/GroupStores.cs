@@ -215,6 +215,15 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         await Peer(site).CallAsync(StrongStoreHandler.Name, StoreCodec.EncodeExecute(group, request), deadline, cancellationToken)
         .ConfigureAwait(false));
 
+    /// <summary>Reads from any site's store.</summary>
+    public async Task<ChangePage?> ReadAsync(InSyncMember member, CopyRead read, TimeSpan deadline)
+    {
+        read = read with { Holder = read.Holder with { Incarnation = member.StoreIncarnation } };
+        return member.Site == ownSite ? await read.RunAsync(own, CancellationToken.None).ConfigureAwait(false)
+            : StoreCodec.DecodeFed(await Peer(member.Site).CallAsync(CopyReadHandler.Name, read.Encode(), deadline).ConfigureAwait(false))
+                .Page;
+    }
+
     private ISiteLinkPeer Peer(SiteId site) =>
         (link ?? throw new SiteUnavailableException($"site {site} cannot be reached without a site link.")).GetPeer(site);
 }

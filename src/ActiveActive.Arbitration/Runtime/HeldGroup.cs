@@ -28,7 +28,7 @@ internal sealed class HeldGroup : IDisposable
         (Term, Results) = (CommitBody.TermOf(holder.Epoch, holder.Nonce), new(filterBytes));
         (Holder, Token) = (holder, new FencingToken(holder.Epoch.Value, holder.Nonce));
         Source = new StoreHolder(storeIncarnation, holder.Epoch, holder.Nonce);
-        OwnershipLost = _lost.Token;
+        (OwnershipLost, Names) = (_lost.Token, new(filterBytes));
     }
 
     public GroupHolder Holder { get; }
@@ -37,6 +37,11 @@ internal sealed class HeldGroup : IDisposable
     public string Term { get; }
 
     public GroupResults Results { get; }
+
+    public KnownNames Names { get; }
+
+    /// <summary>The records whose copies were found to differ, each with the end of the page that it was in.</summary>
+    public Dictionary<string, long> Differing { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Set once, by <see cref="Outboxes"/>. Any thread.</summary>
     public GroupOutbox? Outbox { get; set; }
@@ -91,6 +96,7 @@ internal sealed class HeldGroup : IDisposable
     public void OnRecovered(LogCopy log)
     {
         (TailStart, Found) = (log.Base, log.Committed);
+        Names.Begin(log.Base);
         foreach (var entry in log.Entries.Where(e => e.Sequence <= log.Committed)) Keep(entry);
     }
 
@@ -243,6 +249,7 @@ internal sealed class HeldGroup : IDisposable
         _tailBytes += bytes;
         _lag.OnCommitted(bytes);
         Results.OnCommitted(body);
+        Names.OnEntry(entry.Sequence, body.Cell);
         if (body.State.IsEmpty) LastDeletion = entry.Sequence;
     }
 

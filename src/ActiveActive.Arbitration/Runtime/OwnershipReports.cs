@@ -34,6 +34,9 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             "activeactive.strong.groups.unowned", CountUnowned, "{group}",
             "Groups without a live holder in any site, as this silo knows.");
         meter.CreateObservableGauge(
+            "activeactive.strong.differing", () => Sum(static g => g.Differing.Count), "{record}",
+            "Records of this silo's groups whose copies were found to differ, and are not repaired.");
+        meter.CreateObservableGauge(
             "activeactive.strong.uncommitted", () => Sum(static g => g.Uncommitted), "{entry}", "Entries under way.");
         meter.CreateObservableGauge(
             "activeactive.strong.tail", () => Sum(static g => g.TailEntries), "{entry}",
@@ -42,10 +45,10 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             "activeactive.strong.lease.remaining", () => Math.Max(0, engine.LeaseRemaining.TotalSeconds), "s",
             "How long this silo may serve without another renewal.");
         meter.CreateObservableGauge(
-            "activeactive.strong.far.lost", () => ObserveLoss(all => all.Sum(loss => loss.Writes)), "{entry}",
-            "Committed entries of this silo's groups that the far site is not known to have.");
+            "activeactive.strong.far.lost", () => ObserveLoss(all => all.Sum(LostWritesOf)), "{entry}",
+            "Committed entries of this silo's groups that the far site is not known to have; NaN if unknown.");
         meter.CreateObservableGauge(
-            "activeactive.strong.far.lag", () => ObserveLoss(all => all.Select(loss => loss.Age.TotalSeconds).DefaultIfEmpty().Max()), "s",
+            "activeactive.strong.far.lag", () => ObserveLoss(all => all.Select(LagOf).DefaultIfEmpty().Max()), "s",
             "How old the writes may be that the far site lacks of this silo's groups.");
     }
 
@@ -100,14 +103,18 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         };
     }
 
+    private double LostWritesOf(HeldGroup held) => LossOf(held, engine.Now) is { IsComplete: true } loss ? loss.Writes : double.NaN;
+
+    private double LagOf(HeldGroup held) => held.Far.Lag(held.Since, engine.Now).TotalSeconds;
+
     private static CityLoss LossOf(HeldGroup held, MonotonicTime now) => held.Far.Loss(held.Holder.Committed, held.Found, held.Since, now);
 
     /// <summary>One measurement over the groups that are served here; none without a far site.</summary>
-    private Measurement<double>[] ObserveLoss(Func<CityLoss[], double> figure)
+    private Measurement<double>[] ObserveLoss(Func<HeldGroup[], double> figure)
     {
         lock (engine.Gate)
             return engine.Machine.HasFarSite
-                ? [new(figure([.. engine.Held.Values.Where(g => g.IsServing).Select(g => LossOf(g, engine.Now))]))] : [];
+                ? [new(figure([.. engine.Held.Values.Where(g => g.IsServing)]))] : [];
     }
 
     /// <summary>A state has refused an operation because it remembers too many results.</summary>
@@ -120,6 +127,12 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
                 LogOutOfRoom(logger, cell, engine.Format.MaxResultsInCell ?? 0);
             held.OutOfRoom = (cell, now);
         }
+    }
+
+    public void OnRepaired(int count, GroupId group, string name, string how)
+    {
+        engine.Metrics.Repaired(count);
+        LogRepaired(logger, name, group, how);
     }
 
     private static TakeOverReport Report(Epoch epoch, ForcedTakeOverNote note) =>
@@ -162,4 +175,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning,
         Message = "{Count} groups, {Group} among them, have had no live owner for {Time}, and this silo does not take them: {Reason}")]
     private static partial void LogUnowned(ILogger logger, int count, GroupId group, TimeSpan time, string reason);
+
+    [LoggerMessage(63, LogLevel.Warning, "{Name} of group {Group} is repaired from a good copy: {How}")]
+    private static partial void LogRepaired(ILogger logger, string name, GroupId group, string how);
 }

@@ -27,6 +27,9 @@ internal sealed class StrongMetrics
     private readonly RareEvents _lateRenewals;
     private readonly RareEvents _bugs;
     private readonly RareEvents _dropped;
+    private readonly RareEvents _repaired;
+    private readonly Counter<long> _scrubbed;
+    private readonly Counter<long> _asked;
     private readonly Counter<long> _reminders;
     private readonly Counter<long> _copies;
     private readonly Counter<long> _lookups;
@@ -59,6 +62,11 @@ internal sealed class StrongMetrics
         _bugs = new RareEvents(
             Meter, "activeactive.strong.machine_failures", null, "Restarts of the ownership state machine caused by a bug.");
         _bugs.Expect();
+        _repaired = new RareEvents(Meter, "activeactive.strong.repaired", "{record}", "Records that a store had lost or damaged.");
+        _repaired.Expect();
+        _scrubbed = Meter.CreateCounter<long>("activeactive.strong.scrubbed", "{record}", "Records that the scrub has compared.");
+        _asked = Meter.CreateCounter<long>(
+            "activeactive.strong.absences.checked", "{state}", "Questions to another site's store about a state that the own one lacks.");
         _dropped = new RareEvents(
             Meter, "activeactive.strong.dropped", null, "Work that may be lost without any caller hearing of it, by kind.");
         Dropped(Deactivation, 0);
@@ -114,6 +122,12 @@ internal sealed class StrongMetrics
     public void RenewedLate() => _lateRenewals.Add(1);
 
     public void Dropped(string kind, long count) => _dropped.Add(count, new KeyValuePair<string, object?>("kind", kind));
+
+    public void Repaired(int count) => _repaired.Add(count);
+
+    public void Scrubbed(long count) => _scrubbed.Add(count);
+
+    public void AskedOtherStore() => _asked.Add(1);
 
     public void MachineFailed() => _bugs.Add(1);
 

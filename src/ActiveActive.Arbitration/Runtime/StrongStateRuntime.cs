@@ -127,11 +127,12 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public void Participate(ISiloLifecycle observer)
     {
         // Before the stores are touched: a silo that is refused leaves no trace.
-        observer.Subscribe(nameof(SiteAdmission), ServiceLifecycleStage.RuntimeStorageServices - 1, _admission.CheckSitesAsync);
+        observer.Subscribe(nameof(SiteAdmission), ServiceLifecycleStage.RuntimeStorageServices - 2, _admission.CheckSitesAsync);
         // Before the silo can host a grain: an unsuitable store fails startup.
         // Several stores are first told apart by replicated state, so that one with a wrong number is not marked as new.
+        // A single one comes before replicated state, which must not write to a store that is refused here.
         observer.Subscribe(
-            $"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices + (Engine.Stores.Each.Length > 1 ? 1 : 0),
+            $"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices + (Engine.Stores.Each.Length > 1 ? 1 : -1),
             stop => Task.WhenAll(Engine.Stores.Each.Select(store => CheckStoreAsync(store, stop))));
         observer.Subscribe(nameof(StrongStateRuntime), ServiceLifecycleStage.Active, StartAsync, StopAsync);
         observer.Subscribe(nameof(GracefulStop), UnfinishedWork.AfterGrains, _ => Task.CompletedTask, Stop.EndAsync);
@@ -168,7 +169,9 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        _loops = Task.WhenAll(SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync));
+        _loops = Task.WhenAll(
+            SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync),
+            SuperviseAsync("the scrub", () => new StrongScrub(Engine, _logger).RunAsync(_stopping.Token)));
         return Task.CompletedTask;
     }
 

@@ -24,6 +24,8 @@ internal sealed class SiteList(OwnershipEngine engine, IArbiter arbiter) : ISite
     /// <inheritdoc/>
     public bool HasIncluded(SiteId site) => Fresh?.Known.Contains(site) != false;
 
+    public bool IsNeeded(SiteId site) => site != engine.Options.FarSite && _heard?.Sites?.Removed.Contains(site) != true;
+
     /// <summary>The arbiter has answered a listing.</summary>
     public void OnListed(ListedSites? sites)
     {

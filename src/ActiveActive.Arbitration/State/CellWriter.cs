@@ -1,3 +1,4 @@
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
@@ -10,6 +11,14 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
 {
     /// <summary>The state in the cell's last entry, which the next patch builds on. Changed in the step that submits the entry.</summary>
     private volatile Written _last = new(stored.State, stored.Chain);
+
+    /// <summary>Every entry names a cell. This one deletes one that nobody has.</summary>
+    public static async Task CommitWithoutStateAsync(OwnershipEngine engine, HeldGroup held, IReadOnlyList<StoredRecord> results)
+    {
+        var body = new CommitBody("nothing", [], [], default) { Records = results };
+        if (await new CellWriter(engine, held, StoredCell.None(body.Cell)).CommitAsync(default, body).ConfigureAwait(false) is null)
+            throw engine.Locator.Refusal(held.Group);
+    }
 
     /// <summary>Commits an entry, once there is room for it.</summary>
     /// <param name="operation">Names the entry.</param>
@@ -28,6 +37,27 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
             room.Dispose();
             if (entry.Before == _last) return null;
         }
+    }
+
+    /// <summary>Commits the state of the cell's last entry again, whole.</summary>
+    /// <param name="name">The cell.</param>
+    /// <param name="expected">What that must be; null for whatever it is.</param>
+    /// <returns>False if it is another, or the group is not served.</returns>
+    public async Task<bool> TryRewriteAsync(string name, ReadOnlyMemory<byte>? expected)
+    {
+        var room = await engine.Windows.ForWriteAsync(held.Group, _last.State.Length, engine.Format.IsTwo).ConfigureAwait(false);
+        for (Written? last = null; last != _last;)
+        {
+            last = _last;
+            if (expected is { } right && !right.Span.SequenceEqual(last.State.Span)) break;
+            var bytes = new CommitBody(name, [], [], last.State) { Term = held.Term }.Encode();
+            if (Submit(new(default, bytes, last, new(last.State, default)), room) is not { } committed) continue;
+            await committed.ConfigureAwait(false);
+            return true;
+        }
+
+        room.Dispose();
+        return false;
     }
 
     private Entry Encode(OperationId operation, CommitBody body)

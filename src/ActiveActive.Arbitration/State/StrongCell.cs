@@ -15,6 +15,8 @@ internal abstract class StrongCell(string name, HeldGroup held)
     /// <summary>Whether nothing is in flight.</summary>
     public abstract bool IsIdle { get; }
 
+    public abstract CellWriter Writer { get; }
+
     /// <summary>Set if it was loaded only to be tidied, without its type. Completes when it has left memory.</summary>
     public TaskCompletionSource? Borrowed { get; init; }
 
@@ -72,6 +74,8 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
 
     /// <summary>As committed.</summary>
     public Envelope Envelope { get; private set; }
+
+    public override CellWriter Writer => _writer;
 
     public override bool IsIdle
     {

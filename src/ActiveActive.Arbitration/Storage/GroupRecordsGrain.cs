@@ -18,6 +18,12 @@ internal interface IGroupRecordsGrain : IGrainWithStringKey
     /// <summary>A position of the group's log that no acknowledged write is beyond.</summary>
     [Alias("ReadCommitted"), ReadOnly]
     Task<long> ReadCommittedAsync();
+
+    /// <summary>
+    /// Writes an empty entry if a silent store keeps an idle log from being trimmed. Only a write takes it out of the set.
+    /// </summary>
+    [Alias("Nudge")]
+    Task NudgeAsync();
 }
 
 /// <inheritdoc cref="IGroupRecordsGrain"/>
@@ -44,6 +50,16 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
         var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
         await lease.RequireAsync();
         lock (runtime.Engine.Gate) return lease.Held.Holder.Committed;
+    }
+
+    public async Task NudgeAsync()
+    {
+        var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
+        await lease.RequireAsync();
+        lock (runtime.Engine.Gate)
+            if (lease.Held.Holder.Trimmable == lease.Held.Holder.Committed)
+                return;
+        await CellWriter.CommitWithoutStateAsync(runtime.Engine, lease.Held, []);
     }
 
     private async Task<T> UseAsync<T>(Func<HeldRecords, Task<T>> use)

@@ -25,7 +25,11 @@ internal sealed partial class DurableStrongStore(
     public static DurableStrongStore Open(
         ScriptedStoreOptions options, string serviceId, SiteId site, int groups, IArbiter arbiter, ILogger logger, int number = 0) => new(
         IStrongStoreProvider.Of(options), options, serviceId,
-        new(arbiter, site, groups, () => RandomNumberGenerator.GetHexString(16, lowercase: true)) { Number = number }, logger);
+        new(arbiter, site, groups, () => RandomNumberGenerator.GetHexString(16, lowercase: true))
+        {
+            Number = number, Claim = options.Claim,
+        },
+        logger);
 
     /// <returns>Null for a store that is not one, such as an application's own.</returns>
     public static DurableStrongStore? Behind(IStrongStore store) => (store as RedisStrongStore)?.Inner ?? store as DurableStrongStore;

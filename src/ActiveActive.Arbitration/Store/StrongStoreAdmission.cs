@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
 
@@ -24,10 +25,18 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
     /// <summary>Which of the site's stores it is.</summary>
     internal int Number { get; init; }
 
+    /// <summary>Which store a silo means; null for tools, which have looked before.</summary>
+    internal StoreClaim? Claim { get; init; }
+
+    /// <summary>Why the store and the arbiter did not belong together at the last attempt; null if they did.</summary>
+    internal string? Mismatch { get; private set; }
+
     private string Key => OwnershipKeys.StoreOf(site, Number);
 
     /// <summary>Last settled incarnation.</summary>
     internal string Current => _current ?? throw new InvalidOperationException("the store has not been admitted yet");
+
+    internal string? CurrentIfAny => _current;
 
     /// <summary>Whether the last attempt failed for lack of an arbiter, which is no fault of the store.</summary>
     public bool IsArbiterSilent { get; private set; }
@@ -70,14 +79,19 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
             var mark = await store.ReadAsync().ConfigureAwait(false);
             if (mark.Length > 0 && StoreNumbers.Of(mark) != Number)
                 return $"it is store {StoreNumbers.Of(mark)} of a site, and was given as store {Number}: check the connection strings.";
+            if (await RefuseStrangerAsync(mark, recorded, cancellationToken).ConfigureAwait(false) is { } refusal) return refusal;
             if (NeedsMark && recorded is { IsSettled: true } && mark != recorded.Incarnation)
             {
                 LackedMark = true;
                 return $"it is not the store that the arbiter has recorded for site {site}.";
             }
 
-            long? probes = recorded?.Probe is { } probe ? await store.CountProbesAsync(probe.Silo).ConfigureAwait(false) : null;
-            var judged = StoreIdentity.Judge(recorded, mark, run with { Probes = probes }, StoreNumbers.Name(mint(), Number));
+            var known = (_current is null ? StoreIdentity.Returned(recorded, mark, run) : null) ?? recorded;
+            long? probes = known?.Probe is { } probe ? await store.CountProbesAsync(probe.Silo).ConfigureAwait(false) : null;
+            var judged = StoreIdentity.Judge(known, mark, run with { Probes = probes }, StoreNumbers.Name(mint(), Number));
+            // Only at a start: a store that changes under a running silo has lost its data.
+            if (_current is null && judged.Incarnation != recorded?.Incarnation && mark != recorded?.Incarnation)
+                judged = judged with { Replaced = StoreIdentity.Replace(recorded) };
             if (recorded is { IsFormatTwo: true }) judged = judged with { IsFormatTwo = true };
             if (judged == recorded && judged.IsSettled)
             {
@@ -114,5 +128,17 @@ public sealed class StrongStoreAdmission(IArbiter arbiter, SiteId site, int grou
         // With no session at all, this is a new installation or a tool, or the arbiter has lost its data.
         if (!sessions.IsAvailable || sessions.Entries.Count == 0) return;
         await store.ForgetSilosAsync([recorded?.Silo ?? "", .. sessions.Entries.Select(s => s.Key[prefix.Length..])]).ConfigureAwait(false);
+    }
+
+    /// <summary>Why a store without the recorded mark must not become the next incarnation; null if it may (O7).</summary>
+    private async Task<string?> RefuseStrangerAsync(string mark, StoreIdentityRecord? recorded, CancellationToken cancellationToken)
+    {
+        if (Claim is null || mark == recorded?.Incarnation) return Mismatch = null;
+        var listed = await arbiter.ListAsync(OwnershipKeys.Root, cancellationToken).ConfigureAwait(false);
+        IsArbiterSilent = !listed.IsAvailable;
+        if (IsArbiterSilent) return $"the arbiter, which knows whose store it is, does not answer ({listed.Reason}).";
+        var view = new InstallationView(listed.Entries);
+        return Mismatch = view.RefuseService(Claim.ServiceId)
+            ?? view.RefuseStore(Claim.Label.Name!, Claim.Label with { Name = null }, mark);
     }
 }

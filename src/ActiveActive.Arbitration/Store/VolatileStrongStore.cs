@@ -164,6 +164,13 @@ public sealed class VolatileStrongStore : IStrongStore, ICellStore
         lock (_gate) return look(_groups.Values);
     }
 
+    /// <summary>Looks at one group; null if there is no such.</summary>
+    internal T? LookAt<T>(GroupId group, Func<StoredGroup, T> look)
+        where T : class
+    {
+        lock (_gate) return _groups.TryGetValue(group, out var found) ? look(found) : null;
+    }
+
     /// <inheritdoc cref="Inspect"/>
     internal T[] Select<T>(Func<GroupId, StoredGroup, T> look)
     {

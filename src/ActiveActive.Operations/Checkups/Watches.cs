@@ -172,6 +172,17 @@ internal static class Watches
         {
             Instrument = "activeactive.strong.waiting.fill", IsBad = fill => fill > NearlyFull,
         },
+        new LevelWatch("StrongCopiesDiffer", (n, _) => $"has found {Count(n, "record")} of strong state in which the stores differ",
+            "'client repair' mends them, or names those that need your choice")
+        {
+            Instrument = "activeactive.strong.differing", IsBad = records => records > 0,
+        },
+        new EventWatch("StrongStateRepaired", (n, _) =>
+            $"has repaired {Count(n, "record")} of strong state that a store had lost or damaged",
+            "its log names them. Find out who changes that store, and run 'client repair' for the rest")
+        {
+            Instrument = "activeactive.strong.repaired",
+        },
         new EventWatch("WorkDropped", (n, _) => $"may have lost {Count(n, "piece")} of work that no caller waited for",
             "its log names the grains and streams, and says why")
         {

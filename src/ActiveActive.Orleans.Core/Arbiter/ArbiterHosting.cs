@@ -14,7 +14,7 @@ internal static class ArbiterHosting
     {
         if (options.Kind.Length == 0 && memory is null) return services;
         // Use factories: the container disposes only what it creates.
-        var city = memory is null ? FactoryOf(options, options.Endpoints) : _ => memory.World.Arbiter;
+        var city = memory is null ? FactoryOf(options, options.Endpoints) : _ => memory.Arbiter;
         if (far is not { Site.Length: > 0 }) return services.AddSingleton(city);
         var other = memory is null ? FactoryOf(options, far.Endpoints) : _ => memory.World.FarArbiter;
         return services.AddKeyedSingleton(nameof(ArbiterPair.City), (s, _) => city(s))

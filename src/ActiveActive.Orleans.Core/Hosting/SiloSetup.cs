@@ -126,6 +126,7 @@ internal static class SiloSetup
         // Gateways probe their connections through 32 stateless Orleans grains; by default each checks for idle workers twice a second.
         silo.Configure<StatelessWorkerOptions>(o => o.IdleWorkersInspectionPeriod = TimeSpan.FromSeconds(10));
         silo.UseSiteMembership(settings.Membership, settings.Memory);
+        InstallationGuard.AddTo(silo.Services, settings);
         silo.AddSiteStore(settings.Store).AddStateClasses(settings.Store);
         silo.AddReplication(settings);
         silo.AddStrong(settings).AddSharing(settings.Sharing);
@@ -136,6 +137,7 @@ internal static class SiloSetup
         silo.AddStreamsInMemory(settings);
         Views.StateViews.AddTo(silo.Services);
         SiteCheckup.AddTo(silo);
+        if (settings.Arbiter.Kind.Length > 0) SharingAgreement.AddTo(silo.Services);
     }
 }
 

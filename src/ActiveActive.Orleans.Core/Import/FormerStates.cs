@@ -30,6 +30,10 @@ internal sealed class FormerStates(
         var state = new FormerState(from.ImportFrom!, from.ImportState ?? from.Name, grain);
         if (from is StrongStateAttribute { IsStandIn: true })
             return (await shared.ReadAsync<T>(site, state with { IsTransactional = true }))?.State;
+        if (from is ReplicatedStateAttribute && services.GetService<StateKinds>() is { AreKnown: false })
+            throw new SiteUnavailableException(
+                $"this site's store is new, and only the arbiter knows whether the state '{state.Name}' of {grain} was shared. "
+                + "Nothing was changed. Try again when it answers.");
         // Once strong state has stood in for the provider, it has the newer data. That exists once, so it counts for one site.
         var wasShared = services.GetService<StateKinds>()?.WasShared(grain.Type, state.Name) == true;
         if ((wasShared || providers.AreShared) && await ReadStrongAsync(state) is { IsEmpty: false } stored)
@@ -37,6 +41,7 @@ internal sealed class FormerStates(
         // Under that setting a cleared state may have left no mark.
         if (wasShared && grains.Options.Import == SharingImport.None && !grains.Options.KeepProviders.Contains(state.Provider)) return null;
         if (site == Link.Site) return await ReadAsync<T>(from, grain);
+        if (services.GetService<ISiteList>()?.IsNeeded(site) == false) return null;
         var request = JsonSerializer.SerializeToUtf8Bytes(new string[] { grain.ToString(), from.Name });
         try
         {

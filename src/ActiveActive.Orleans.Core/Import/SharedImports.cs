@@ -38,7 +38,9 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
     {
         if (grains.Options.Import == SharingImport.None) return null;
         if (site == Link.Site) return await reader.ReadAsync<T>(providers.DurableOf(state.Provider), state);
-        if (grains.Options.Import == SharingImport.OwnSite || !await Peers.MayHaveAsync(site, state)) return null;
+        if (grains.Options.Import == SharingImport.OwnSite || services.GetService<ISiteList>()?.IsNeeded(site) == false
+            || !await Peers.MayHaveAsync(site, state))
+            return null;
         var request = new SharedStateRequest(state, RuntimeTypeNameFormatter.Format(typeof(T)));
         try
         {

@@ -91,7 +91,10 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
 
     public InMemoryWorld World => world;
 
-    public MemoryStore Store { get; } = new();
+    public MemoryStore Store { get; set; } = new();
+
+    /// <summary>The arbiter that its silos are given as the city's, from their next start.</summary>
+    public VolatileArbiter Arbiter { get => field ?? world.Arbiter; set; }
 
     /// <summary>Further stores, for silos with <see cref="MemoryStore.ConnectionString"/> in <c>Store:Shards</c>.</summary>
     public ConcurrentDictionary<string, MemoryStore> Shards { get; } = new();

@@ -60,6 +60,7 @@ internal static class ShardHosting
         {
             Provider = Options.Provider, ConnectionString = Options.ConnectionString, CurrentPassword = Password, Needed = needed,
             Declared = Options.Durability, CallTimeout = CallTimeout, Standings = services.GetRequiredService<StoreStandings>().Of(Number),
+            Claim = services.GetRequiredService<InstallationGuard>().ClaimOf(Number),
         };
 
         public ILogger Logger(IServiceProvider services) =>

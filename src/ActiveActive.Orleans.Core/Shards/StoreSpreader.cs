@@ -7,8 +7,8 @@ namespace ActiveActive.Silo;
 
 /// <summary>Moves partitions and groups until the layout is as an operator wants it. One silo of the site does so, step by step.</summary>
 internal sealed partial class StoreSpreader(
-    SiteLayout layout, SiteSilos silos, GroupTransfer groups, StrongStateRuntime strong, SiloSettings settings, TimeProvider time,
-    ILogger<StoreSpreader> logger)
+    SiteLayout layout, SiteSilos silos, GroupTransfer groups, StrongStateRuntime strong, SiloSettings settings, ISiteList sites,
+    TimeProvider time, ILogger<StoreSpreader> logger)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
 
@@ -67,7 +67,7 @@ internal sealed partial class StoreSpreader(
     private async Task WhenComparedAsync(ReplicatedStore store, LayoutMove move, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        foreach (var peer in settings.Peers)
+        foreach (var peer in sites.Needed(settings.Peers))
             foreach (var partition in move.Numbers)
                 while ((await store.Inbox.ReadAsync(partition, peer, cancellationToken)).NeedsState)
                 {

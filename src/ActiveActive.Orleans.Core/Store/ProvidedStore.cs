@@ -35,6 +35,7 @@ internal sealed class ProvidedStore(IStoreProvider provider) : IStoreHosting
         {
             Provider = provider, ConnectionString = options.ConnectionString, CurrentPassword = password, Needed = needed,
             Declared = options.Durability, CallTimeout = options.CommandTimeout, Standings = services.GetRequiredService<StoreStandings>(),
+            Claim = options.Claim,
         });
         silo.Services.AddSingleton(services => provider.OpenSiteStates(
             services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath), ServiceIdOf(services),

@@ -18,12 +18,14 @@ internal static class StoreHosting
         {
             strong.CurrentPassword = password;
             strong.Declared = options.Durability;
+            strong.Claim = options.Claim;
         });
         silo.Services.PostConfigure<ReplicationOptions>(replicated =>
         {
             replicated.Store.Connection.CurrentPassword = password;
             replicated.Store.Connection.Declared = options.Durability;
             replicated.Store.Connection.Provider = options.Provider;
+            replicated.Store.Connection.Claim = options.Claim;
         });
         options.Hosting.AddSiteStates(silo, options, password);
         silo.Services.AddHealthChecks().AddCheck<StoreHealthCheck>("store");

@@ -50,6 +50,9 @@ public sealed class StoreOptions
         set;
     }
 
+    /// <summary>Set once the site and the service are known.</summary>
+    internal StoreClaim? Claim { get; set; }
+
     /// <exception cref="FormatException">The connection string cannot be used.</exception>
     internal StoreAddress ReadAddress() => Hosting.AddressOf(ConnectionString);
 

@@ -23,6 +23,7 @@ internal static class StrongHosting
             options.Format = section.Format;
             options.ResultFilterBytes = section.ResultFilterBytes;
             options.MaxKeptDeletions = section.MaxKeptDeletions;
+            options.ScrubStatesPerSecond = section.ScrubStatesPerSecond;
             options.MaxResultBytes = section.MaxResultBytes;
             options.MaxResultsPerState = section.MaxResultsPerState;
             options.MaxRemindersPerGroup = section.MaxRemindersPerGroup;
@@ -95,6 +96,10 @@ public sealed class StrongSection
     [Description("deleted states per group that are remembered for a store that is away; one that missed more gets a full copy")]
     public int MaxKeptDeletions { get; set; } = 100_000;
 
+    /// <summary>How many records a silo compares between the stores each second, in the background: 0 to 1,000,000.</summary>
+    [Description("records of strong state that a silo compares between the stores each second; 0 turns the scrub off")]
+    public int ScrubStatesPerSecond { get; set; } = 250;
+
     /// <summary>Maximum reminders per group: 1 to 1,000,000. Each takes about 500 bytes of its holder's memory.</summary>
     [Description("maximum reminders per ownership group")]
     public int MaxRemindersPerGroup { get; set; } = 100_000;
@@ -152,6 +157,9 @@ internal static class StrongSectionValidator
             $"1024 to {256 << 20}.");
         problems.Require(
             section.MaxKeptDeletions is >= 0 and <= 100_000_000, "Strong:MaxKeptDeletions", section.MaxKeptDeletions, "0 to 100000000.");
+        problems.Require(
+            section.ScrubStatesPerSecond is >= 0 and <= 1_000_000, "Strong:ScrubStatesPerSecond", section.ScrubStatesPerSecond,
+            "1 to 1000000, or 0 for no scrub.");
         problems.Require(
             section.MaxResultBytes is >= 0 and <= 64 << 10, "Strong:MaxResultBytes", section.MaxResultBytes, $"0 to {64 << 10}.");
         problems.Require(

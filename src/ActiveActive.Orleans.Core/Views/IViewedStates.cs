@@ -15,6 +15,9 @@ internal interface IViewedStates
     /// <returns>Null for a state that is cleared; and false if a transaction may have changed it.</returns>
     (object? State, bool IsFinal) Read(ChangedState stored);
 
+    /// <summary>The same state, outside a round. Thread-safe.</summary>
+    object? Peek(ChangedState stored) => Read(stored).State;
+
     /// <returns>The time up to which the view has every write, if it has all that was read; null if unknown.</returns>
     Task<DateTimeOffset?> EndAsync(CancellationToken cancellationToken);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Linq.Expressions;
 using ActiveActive.Replication;
 using ActiveActive.Store;
@@ -29,6 +30,7 @@ internal sealed class StateView<TState>(
             throw new InvalidRequestException(nameof(TGrain), $"{typeof(TGrain).Name} is no interface of {keeper.View.GrainClass.Name}.");
         var reader = new ConditionReader(views.Json) { Needs = { StateViews.WordOf(keeper.View, keeper.Source) } };
         var filter = reader.Read(condition);
+        var (compiled, undecided) = (new Lazy<Func<TState, bool>>(condition.Compile), new ConcurrentDictionary<Guid, string>());
         try
         {
             var before = await RequireAtRestAsync(keeper);
@@ -47,7 +49,11 @@ internal sealed class StateView<TState>(
                       select id;
             return new(
                 ids.Select(grains.GetGrain<TGrain>).ToArray(), found.Length > query.Limit ? found[query.Limit - 1].Key.ToString("N") : null,
-                shares.Max(share => share.Staleness));
+                shares.Max(share => share.Staleness))
+            {
+                Undecided = undecided.Where(state => found.Length <= query.Limit || state.Key <= found[query.Limit - 1].Key)
+                    .Select(state => grains.GetGrain<TGrain>(GrainId.Create(type, keeper.Source.KeyIn(state.Value)!))).ToArray(),
+            };
         }
         catch (StoreException error)
         {
@@ -56,8 +62,15 @@ internal sealed class StateView<TState>(
 
         async Task<(int Store, List<(Guid Id, string Name)> Rows, TimeSpan Staleness)> FindInAsync(ViewKeeper share, TimeSpan most)
         {
-            var (asked, asOf) = await WaitAsync(share, reader.Needs, most, cancellationToken);
-            var rows = await share.Table.FindAsync(filter, after, query.Limit + 1, cancellationToken);
+            var (asked, asOf, trouble) = await WaitAsync(share, reader.Needs, most, cancellationToken);
+            // Before the rows: a state that leaves the notes has its row by then.
+            var noted = ViewKeeper.HasStatesAside(trouble)
+                ? await share.TryNotedAsync(state => compiled.Value((TState)state), after, cancellationToken) : [];
+            var rows = await share.Table.FindAsync(filter, after, query.Limit + 1 + noted.Count, cancellationToken);
+            rows.RemoveAll(row => noted.ContainsKey(row.Id));
+            foreach (var (id, (name, matches)) in noted)
+                if (matches is null) undecided[id] = name;
+                else if (matches.Value) rows.Add((id, name));
             // A silo with another version of the class may have begun to rewrite the rows, or a standby may have answered.
             var standing = await share.Table.ReadStandingAsync(cancellationToken);
             if (!(standing.AsOf >= asOf && reader.Needs.IsSubsetOf(standing.Shape))) throw Unavailable(share, standing, "is being built");
@@ -90,7 +103,7 @@ internal sealed class StateView<TState>(
         new($"the view '{keeper.View.Name}' {what}: {keeper.Failure ?? standing.Trouble ?? "try again shortly"}");
 
     /// <returns>When the call was made, and up to when the view has every write, by the store's clock.</returns>
-    private async Task<(DateTimeOffset Asked, DateTimeOffset AsOf)> WaitAsync(
+    private async Task<(DateTimeOffset Asked, DateTimeOffset AsOf, string? Trouble)> WaitAsync(
         ViewKeeper keeper, HashSet<string> needs, TimeSpan most, CancellationToken cancellationToken)
     {
         DateTimeOffset? asked = null;
@@ -100,7 +113,7 @@ internal sealed class StateView<TState>(
             var standing = await keeper.Table.ReadStandingAsync(cancellationToken);
             asked ??= standing.Now;
             var staleness = needs.IsSubsetOf(standing.Shape) ? asked - standing.AsOf : null;
-            if (staleness <= most) return (asked.Value, standing.AsOf!.Value);
+            if (staleness <= most) return (asked.Value, standing.AsOf!.Value, standing.Trouble);
             if (time.GetElapsedTime(began) > _patience)
                 throw Unavailable(keeper, standing, staleness is { } by ? $"is {by.TotalSeconds:0.#} s behind" : "is being built");
         }

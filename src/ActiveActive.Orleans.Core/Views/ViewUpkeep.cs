@@ -24,7 +24,13 @@ internal sealed partial class ViewUpkeep(
         where staleness > Worrying
         select new Concern(
             "ViewStale", view.Key, $"finds the view '{view.Key}' behind: {view.Value.Trouble ?? "it has many states to go through"}",
-            "it catches up by itself once the cause is gone; see docs/views.md", IsCurrent: true, staleness));
+            "it catches up by itself once the cause is gone; see docs/views.md", IsCurrent: true, staleness)).Concat(
+        from view in _lags
+        where ViewKeeper.HasStatesAside(view.Value.Trouble)
+        select new Concern(
+            "ViewLacksRows", view.Key, $"finds that in the view '{view.Key}' {view.Value.Trouble}",
+            "change the state or the index: until then queries are slower, and SQL shows an old row or none", IsCurrent: true,
+            TimeSpan.Zero));
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {

@@ -16,6 +16,7 @@ internal sealed class ViewedStrongStates<T>(
     private readonly TimeSpan _patience = TimeSpan.FromSeconds(2);
     private readonly LogMarks _marks = new();
     private IReadOnlyList<GroupHead> _heads = [];
+    private Dictionary<GroupHead, DateTimeOffset> _untrimmedSince = [];
     private DateTimeOffset _now;
     private Dictionary<(int Group, long Place), Undecided> _undecided = [];
     private Dictionary<(int Group, long Place), Undecided> _undecidedBefore = [];
@@ -44,11 +45,15 @@ internal sealed class ViewedStrongStates<T>(
         }
     }
 
-    public (object? State, bool IsFinal) Read(ChangedState stored)
+    public (object? State, bool IsFinal) Read(ChangedState stored) => Read(stored, isInRound: true);
+
+    public object? Peek(ChangedState stored) => Read(stored, isInRound: false).State;
+
+    private (object? State, bool IsFinal) Read(ChangedState stored, bool isInRound)
     {
         var whole = stored.Patches.Count == 0 ? stored.State : BytePatch.Apply(stored.State, stored.Patches);
         var prepared = PreparedState.TryDecode(whole);
-        if (prepared is not null)
+        if (prepared is not null && isInRound)
             _undecided[(stored.Group, stored.Version)] = _undecidedBefore.GetValueOrDefault((stored.Group, stored.Version))
                 ?? new(Source.KeyIn(stored.Name)!, prepared.Coordinator, prepared.Attempt, _now);
         var bytes = Arbitration.Envelope.Open(prepared?.Before ?? whole).State;
@@ -58,8 +63,12 @@ internal sealed class ViewedStrongStates<T>(
 
     public async Task<DateTimeOffset?> EndAsync(CancellationToken cancellationToken)
     {
+        _untrimmedSince = _heads.Where(head => head.Shown >= 0 && head.Shown < head.Last)
+            .ToDictionary(head => head, head => _untrimmedSince.GetValueOrDefault(head, _now));
+        var nudges = _untrimmedSince.Where(log => _now - log.Value > _patience).Select(log => HolderOf(log.Key).NudgeAsync());
+        var settling = _undecided.Values.Where(one => _now - one.Since > _patience).Take(MostSettled).Select(SettleAsync);
         // What fails is tried again in the next round.
-        await Task.WhenAll(_undecided.Values.Where(one => _now - one.Since > _patience).Take(MostSettled).Select(SettleAsync))
+        await Task.WhenAll([.. settling, .. nudges])
             .WaitAsync(_patience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _marks.Reach(_heads, _undecided.Keys);
     }
@@ -77,11 +86,11 @@ internal sealed class ViewedStrongStates<T>(
     }
 
     /// <summary>What a dead holder has left stays in the log of an idle group, and would be waited for for ever.</summary>
-    private async Task<GroupHead> WithoutDoubtAsync(GroupHead head) => !head.IsLastInDoubt ? head : head with
-    {
-        Last = await grains.GetGrain<IGroupRecordsGrain>(StrongGroups.KeyIn(GroupRecordsGrain.Type, new(head.Group), ownership.Groups))
-            .ReadCommittedAsync(),
-    };
+    private async Task<GroupHead> WithoutDoubtAsync(GroupHead head) =>
+        head.IsLastInDoubt ? head with { Last = await HolderOf(head).ReadCommittedAsync() } : head;
+
+    private IGroupRecordsGrain HolderOf(GroupHead head) =>
+        grains.GetGrain<IGroupRecordsGrain>(StrongGroups.KeyIn(GroupRecordsGrain.Type, new(head.Group), ownership.Groups));
 
     /// <summary>A state whose transaction has died stays prepared until somebody needs it. The view does.</summary>
     private async Task SettleAsync(Undecided one) => await grains.GetGrain<ITransactionParticipant>(GrainId.Create(grain, one.Key))

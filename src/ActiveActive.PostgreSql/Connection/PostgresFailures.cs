@@ -30,6 +30,10 @@ internal static class PostgresFailures
         && (error.InnerException as StoreRejectionException)?.Code
             is "AA001" or "0A000" or "25006" or "26000" or "3F000" or ['4', '2', ..] or PostgresErrorCodes.InternalError;
 
+    /// <summary>Whether the server had no room for a write, or could not reach its disk.</summary>
+    public static bool IsOfTheDisk(Exception error) =>
+        error.InnerException is StoreRejectionException { Code: PostgresErrorCodes.DiskFull or PostgresErrorCodes.IoError };
+
     /// <summary>A session may end after its commit, and a pooler reports a server that it has lost as an error.</summary>
     private static bool IsRolledBack(Exception error) =>
         error is PostgresException { InvariantSeverity: "ERROR", SqlState: not (['0', '8', ..] or ['5', '7', 'P', ..] or "40003") };
@@ -37,6 +41,7 @@ internal static class PostgresFailures
     private static StoreTrouble TroubleOf(string state) => state switch
     {
         PostgresErrorCodes.DiskFull => new("is full", "give it more disk, and look for old transactions and replication slots"),
+        PostgresErrorCodes.LockNotAvailable => new("has a locked table", "find who holds it in pg_locks, and end that"),
         PostgresErrorCodes.TooManyConnections => new("has too many connections", "raise its max_connections, or use pgbouncer"),
         PostgresErrorCodes.CannotConnectNow => new("is starting or stopping", "wait"),
         PostgresErrorCodes.QueryCanceled => new("takes too long", "look for locks in pg_stat_activity, and check its disk"),

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using ActiveActive.Store;
@@ -22,6 +23,17 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
         FROM aa.enter($1, $2, $3)
         """;
 
+    /// <summary>Does what <c>aa.enter</c> does, and calls that only for its error.</summary>
+    private const string EnterToRead = $"""
+        SELECT CASE WHEN {PostgresServer.RunOfReaders} <> $1 OR $2 NOT IN (0, pg_backend_pid()) THEN aa.enter($1, $2, $3)::text END,
+            set_config('transaction_read_only', 'on', true), set_config('statement_timeout', $3, true), set_config('jit', 'off', true),
+            set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('enable_sort', 'off', true)
+        """;
+
+    /// <summary>A session that has rested for longer may have been closed, and a write sent on it would have an unknown outcome.</summary>
+    private static readonly TimeSpan Rested = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<int, long> _usedAt = new();
     private readonly SemaphoreSlim _reads = new(poolSize / Shares);
     private readonly SemaphoreSlim _writes = new(poolSize / Shares);
     private readonly long _made = Stopwatch.GetTimestamp();
@@ -47,7 +59,12 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             running?.Ignore();
-            throw PostgresFailures.Of(
+            // What has ended one session or made it read-only has usually done so to all.
+            if (error is StoreException or NpgsqlException and not PostgresException
+                or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction or ['5', '7', 'P', ..] or ['0', '8', ..] }
+                && running is not null)
+                pool.Clear();
+            throw error as StoreException ?? PostgresFailures.Of(
                 running is not null && error is OperationCanceledException ? new TimeoutException($"no answer within {timeout:c}") : error,
                 statement.Writes && running is not null);
         }
@@ -76,9 +93,17 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
     private async Task<List<T>> ExecuteAsync<T>(NpgsqlConnection connection, Statement<T> statement, TimeSpan timeout)
     {
         var patience = ((long)timeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+        await RequireAliveAsync(connection, statement.Writes).ConfigureAwait(false);
         await using var batch = new NpgsqlBatch(connection);
         var backend = server.IsDirect ? connection.ProcessID : 0;
-        batch.BatchCommands.Add(Command(schema.Qualify(statement.IsAdHoc ? EnterAdHoc : Enter), [server.Run, backend, patience]));
+        var enter = server.IsOnlyRead ? EnterToRead : statement.IsAdHoc ? EnterAdHoc : Enter;
+        batch.BatchCommands.Add(Command(schema.Qualify(enter), [server.Run, backend, patience]));
+        if (statement.StandsFor is { } tables)
+            batch.BatchCommands.Add(Command(
+                schema.Qualify(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"DO 'BEGIN SET LOCAL lock_timeout = {timeout.TotalMilliseconds / 2:0}; LOCK {tables} IN ROW EXCLUSIVE MODE; END'")),
+                []));
         batch.BatchCommands.Add(Command(statement.IsAdHoc ? statement.Text : schema.Qualify(statement.Text), statement.Arguments));
         if (server.IsDirect && !statement.IsAdHoc) await batch.PrepareAsync().ConfigureAwait(false);
         await using var reader = await batch.ExecuteReaderAsync().ConfigureAwait(false);
@@ -87,6 +112,24 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
         while (await reader.NextResultAsync().ConfigureAwait(false))
             while (await reader.ReadAsync().ConfigureAwait(false)) rows.Add(statement.Read(reader));
         return rows;
+    }
+
+    /// <exception cref="StoreException">It is not, and nothing was sent.</exception>
+    private async ValueTask RequireAliveAsync(NpgsqlConnection connection, bool isForWrite)
+    {
+        if (_usedAt.Count > Shares * poolSize) _usedAt.Clear();
+        var isFresh = _usedAt.TryGetValue(connection.ProcessID, out var at) && Stopwatch.GetElapsedTime(at) < Rested;
+        _usedAt[connection.ProcessID] = Stopwatch.GetTimestamp();
+        if (isFresh || !isForWrite) return;
+        try
+        {
+            await using var ping = new NpgsqlCommand("SELECT", connection);
+            await ping.ExecuteNonQueryAsync().ConfigureAwait(false);
+        }
+        catch (NpgsqlException error)
+        {
+            throw PostgresFailures.Of(error, mayHaveWritten: false);
+        }
     }
 
     private static NpgsqlBatchCommand Command(string text, object[] arguments)
@@ -105,4 +148,7 @@ internal sealed record Statement<T>(string Text, object[] Arguments, Func<Npgsql
 
     /// <summary>Whether it is one of countless texts: it names its schema itself, is planned for its values, and is not kept.</summary>
     public bool IsAdHoc { get; init; }
+
+    /// <summary>For a probe: the tables of the writes that it stands for. It fails where those would (O9).</summary>
+    public string? StandsFor { get; init; }
 }

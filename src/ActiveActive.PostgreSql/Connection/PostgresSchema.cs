@@ -34,6 +34,9 @@ internal sealed partial class PostgresSchema(string serviceId)
         string[] rights = user is null ? []
             : ["USAGE ON SCHEMA", "SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA", "EXECUTE ON ALL FUNCTIONS IN SCHEMA"];
         var grants = rights.Select(right => $"GRANT {right} {Name} TO \"{user!.Replace("\"", "\"\"", StringComparison.Ordinal)}\";\n");
+        // The tables of views are made later, by whichever login of that role runs then.
+        grants = grants.Concat(grants.Skip(1).Take(1).Select(ofTables => $"ALTER DEFAULT PRIVILEGES IN SCHEMA {Name} "
+            + ofTables.Replace($"ALL TABLES IN SCHEMA {Name}", "TABLES", StringComparison.Ordinal)));
         return $"BEGIN;\n{ScriptFrom(version)}\n{string.Concat(grants)}COMMIT;\n";
     }
 

@@ -10,7 +10,12 @@ namespace ActiveActive.PostgreSql;
 /// <param name="IsDirect">Whether no pooler is in between, so that a session may keep prepared statements.</param>
 internal sealed record PostgresServer(PostgresSettings Settings, string Run, string History, bool IsDirect)
 {
+    /// <summary>Names a run for those who may not write one down.</summary>
+    public const string RunOfReaders = "concat(extract(epoch FROM pg_postmaster_start_time()), '/', to_regclass('aa.run')::oid)";
+
     private const int TimelineDigits = 8;
+
+    public bool IsOnlyRead { get; private init; }
 
     /// <summary>How the history of an earlier run begins, if this one has all that it flushed.</summary>
     public string Continues => !Settings.FailsOverWhole ? History : History == Run ? "" : History[..^TimelineDigits];
@@ -24,20 +29,33 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
         await AskAsync("SET LOCAL idle_in_transaction_session_timeout = '10s'", row => 0).ConfigureAwait(false);
         var settings = (await AskAsync(PostgresSettings.Query, row => PostgresSettings.Read(row, options.Declared)).ConfigureAwait(false))!;
+        if (options.OnlyReads) settings = settings with { IsReadOnly = settings.IsStandby, SkipsTriggers = false };
         if (settings.Refusal(options.Needed) is { } refusal) return (null, refusal);
+        var check = new PostgresCheck(connection, schema, cancellationToken);
+        if (await check.RefuseRestoreAsync().ConfigureAwait(false) is { } restoring) return (null, restoring);
         var version = 0;
         try
         {
-            await AskAsync("SELECT pg_advisory_xact_lock(hashtext('aa'), -1)", row => 0).ConfigureAwait(false);
+            if (!options.OnlyReads) await AskAsync("SELECT pg_advisory_xact_lock(hashtext('aa'), -1)", row => 0).ConfigureAwait(false);
             if (await AskAsync("SELECT FROM pg_tables WHERE schemaname = 'aa' AND tablename = 'format'", row => true).ConfigureAwait(false))
                 version = await AskAsync("SELECT version FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false);
-            if (version < PostgresSchema.Version) await AskAsync(schema.ScriptFrom(version), row => 0).ConfigureAwait(false);
-            if (await AskAsync("SELECT oldest FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false) > PostgresSchema.Version)
+            if (version == 0 && options.OnlyReads)
+                throw new EmptyStoreException(
+                    $"the database {connection.Database} has nothing in schema {schema.Name}: check its address and the service id.");
+            if (version > 0 && options.Claim?.Refuse(await check.ReadLayoutAsync().ConfigureAwait(false)) is { } other)
+                return (null, other);
+            if (version < PostgresSchema.Version && !options.OnlyReads)
+                await AskAsync(schema.ScriptFrom(version), row => 0).ConfigureAwait(false);
+            if (version > PostgresSchema.Version
+                && await AskAsync("SELECT oldest FROM aa.format", row => row.GetInt32(0)).ConfigureAwait(false) > PostgresSchema.Version)
                 return (null, $"schema {schema.Name} has version {version}, and this program knows {PostgresSchema.Version}: update it.");
             var server = await AskAsync(
-                "SELECT run, coalesce(history, run), pg_backend_pid() FROM aa.identify()",
+                options.OnlyReads ? $"SELECT {RunOfReaders}, '', pg_backend_pid()"
+                    : "SELECT run, coalesce(history, run), pg_backend_pid() FROM aa.identify()",
                 row => new PostgresServer(settings, row.GetString(0), row.GetString(1), row.GetInt32(2) == connection.ProcessID))
                 .ConfigureAwait(false);
+            if (options.OnlyReads) return (server! with { IsOnlyRead = true }, null);
+            if (await check.MendAsync(server!.History).ConfigureAwait(false) is { } unfit) return (null, unfit);
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
             return (server, null);
         }
@@ -65,10 +83,16 @@ internal sealed record PostgresSettings(
 {
     public const string Query = """
         SELECT current_setting('server_version_num')::integer / 10000, current_setting('transaction_read_only')::boolean,
-            current_setting('fsync')::boolean, current_setting('server_encoding'), current_setting('default_transaction_isolation')
+            current_setting('fsync')::boolean, current_setting('server_encoding'), current_setting('default_transaction_isolation'),
+            pg_is_in_recovery(), current_setting('session_replication_role') = 'replica'
         """;
 
     private const int Oldest = 14;
+
+    public bool IsStandby { get; private init; }
+
+    /// <summary>Whether its sessions run no triggers, as migration services set it on their target.</summary>
+    public bool SkipsTriggers { get; init; }
 
     /// <summary><c>synchronous_commit</c> does not count: where it is off or local, each of our transactions turns it on.</summary>
     public StoreDurability Durability => Declared ?? Shown;
@@ -83,7 +107,10 @@ internal sealed record PostgresSettings(
     private StoreDurability Shown => Flushes ? StoreDurability.PowerLoss : StoreDurability.ProcessDeath;
 
     public static PostgresSettings Read(NpgsqlDataReader row, StoreDurability? declared) =>
-        new(row.GetInt32(0), row.GetBoolean(1), row.GetBoolean(2), row.GetString(3), row.GetString(4), declared);
+        new(row.GetInt32(0), row.GetBoolean(1), row.GetBoolean(2), row.GetString(3), row.GetString(4), declared)
+        {
+            IsStandby = row.GetBoolean(5), SkipsTriggers = row.GetBoolean(6),
+        };
 
     /// <returns>Null if it may be used.</returns>
     public string? Refusal(StoreDurability needed) => this switch
@@ -93,6 +120,8 @@ internal sealed record PostgresSettings(
         { Encoding: not "UTF8" } => $"the database's encoding is {Encoding}: create it with ENCODING 'UTF8'.",
         { Isolation: not "read committed" } => $"its default_transaction_isolation is '{Isolation}': run ALTER ROLE … SET "
             + "default_transaction_isolation = 'read committed' for its user.",
+        { SkipsTriggers: true } => "its session_replication_role is 'replica', so views would miss every write. Once the migration to it "
+            + "is over, reset that for the database and for its user.",
         _ when Durability >= needed => null,
         { Flushes: true } => $"Store:Durability is {Declared}, and a loss of power must be survived: remove Store:Durability.",
         _ => "its fsync is off, so acknowledged writes do not survive a loss of power. Turn it on. If it is a service that keeps them by "

@@ -10,6 +10,19 @@ namespace ActiveActive.PostgreSql;
 internal sealed partial class PostgresStore(ScriptedStoreOptions options, string serviceId, PostgresAdmission? admission, ILogger logger)
     : PostgresCalls, IStoreSession
 {
+    public const string StrongTables = "aa.log, aa.entry, aa.cell_head, aa.cell, aa.cell_patch, aa.cell_result, aa.result, aa.batch";
+
+    private static readonly Statement<bool> Trial = new("UPDATE aa.format SET version = version", [], _ => true, Writes: true)
+    {
+        IsUrgent = true,
+        StandsFor = $"{StrongTables}, aa.site_state, aa.projection_change, "
+            + "aa.identity, aa.write_count, aa.partition, aa.bucket, aa.grain, aa.grain_patch, aa.grain_operation, aa.grain_conflict, "
+            + "aa.outbox, aa.tombstone, aa.conflict, aa.inbox, aa.parked, aa.lives, aa.lives_part, aa.archive",
+    };
+
+    /// <summary>A probe changes a row in place, which a full disk allows. So it fails for this long after a real write has.</summary>
+    private static readonly TimeSpan FullFor = TimeSpan.FromSeconds(5);
+
     /// <summary>A call may meet a closed connection, and then a new run.</summary>
     private const int MostAttempts = 3;
 
@@ -30,6 +43,7 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
     private volatile PostgresSettings? _settings;
     private volatile bool _isDisposed;
     private StoreWatch? _watch;
+    private volatile Refusal? _full;
 
     public PostgresSchema Schema { get; } = new(serviceId);
 
@@ -45,8 +59,7 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
         try
         {
             await CurrentAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
-            _watch =
-                options.Standings?.Watch(() => WriteAsync("UPDATE aa.format SET version = version", [], CancellationToken.None), logger);
+            _watch = options.Standings?.Watch(() => SendAsync(Trial, CancellationToken.None), logger);
             return this;
         }
         catch
@@ -62,12 +75,16 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
         watch?.Sent();
         try
         {
+            if (statement.StandsFor is not null && _full is var (cause, at) && Stopwatch.GetElapsedTime(at) < FullFor)
+                throw new StoreException(CallOutcome.NotApplied, $"the store rejects writes: {cause.Message}.", cause);
             var rows = await SendToCurrentAsync(statement, cancellationToken).ConfigureAwait(false);
             watch?.Answered();
             return rows;
         }
         catch (Exception error)
         {
+            if (statement is { Writes: true, StandsFor: null } && PostgresFailures.IsOfTheDisk(error))
+                _full = new(error.InnerException!, Stopwatch.GetTimestamp());
             watch?.Failed(error);
             throw;
         }
@@ -126,7 +143,8 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
             }
             catch (StoreException error) when (error.Outcome == CallOutcome.NotApplied && attempt < MostAttempts)
             {
-                var wasClosed = error.InnerException is IOException or StoreRejectionException { Code: PostgresErrorCodes.AdminShutdown };
+                var wasClosed =
+                    error.InnerException is IOException or StoreRejectionException { Code: ['5', '7', 'P', ..] or ['0', '8', ..] };
                 if (PostgresFailures.IsElsewhere(error) || (found.Link.IsExhausted && attempt == 1))
                     Interlocked.CompareExchange(ref _round, found.Round + 1, found.Round);
                 else if (!wasClosed || attempt > 1 || Stopwatch.GetElapsedTime(began) > options.CallTimeout / 2) throw;
@@ -178,7 +196,7 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
             LogAdmitted(logger, Name, server.Settings.Major, Schema.Name, server.Run, server.History, server.Settings.DurabilityName);
             if (server.History == server.Run && !server.Settings.FailsOverWhole) LogHidesHistory(logger, Name);
         }
-        catch (Exception error) when (error is not (StoreException { Outcome: CallOutcome.NotApplied } or OutOfMemoryException))
+        catch (Exception error) when (error is not (ActiveActiveException { Outcome: CallOutcome.NotApplied } or OutOfMemoryException))
         {
             var cause = PostgresFailures.Of(error, mayHaveWritten: false).InnerException!;
             throw new StoreException(
@@ -221,6 +239,8 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
         LogRefused(logger, Name, reason);
         return new(CallOutcome.NotApplied, $"the store at {Name} is refused: {reason}");
     }
+
+    private sealed record Refusal(Exception Cause, long At);
 
     private sealed record Found(PostgresLink Link, PostgresServer Server, int Round);
 

@@ -20,6 +20,8 @@ internal sealed class PostgresInspection(PostgresStore store) : IStrongInspectio
     public Task<bool> IsUsedAsync(CancellationToken cancellationToken) =>
         store.ReadAsync<bool>("SELECT life <> '' OR EXISTS (SELECT FROM aa.probe) FROM aa.mark", [], cancellationToken);
 
+    public Task<string> ReadMarkAsync(CancellationToken cancellationToken) => new PostgresMarks(store).ReadAsync();
+
     public async Task<LogLook?[]> ReadLogsAsync(int first, long[] known, int bytes, CancellationToken cancellationToken) =>
     [
         .. (await _logs.ReadAsync(first, known, bytes, cancellationToken).ConfigureAwait(false)).Select((log, i) => log is null ? null

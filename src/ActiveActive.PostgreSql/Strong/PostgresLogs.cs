@@ -11,6 +11,8 @@ internal sealed class PostgresLogs
     /// <summary>A fence and a trim take two round trips, and begin again if somebody else came in between.</summary>
     private const int MostAttempts = 4;
 
+    private const int PageBytes = 4 << 20;
+
     private static readonly LogData NothingToTrim = new("", 0, 0, 0, 0, 0, 0, false, false, "", false, "", []);
 
     private readonly PostgresCalls _store;
@@ -78,7 +80,16 @@ internal sealed class PostgresLogs
     {
         try
         {
-            return (await ReadAsync(holder.Grp, [0], long.MaxValue, cancellationToken).ConfigureAwait(false))[0];
+            // In pages: a whole log may take longer than a call may, and the group would never be taken over.
+            for (LogData? log = null; ;)
+            {
+                var known = (log?.Base + log?.Entries.Length) ?? 0;
+                var page = (await ReadAsync(holder.Grp, [known], PageBytes, cancellationToken).ConfigureAwait(false))[0];
+                if (page is null || page.Installs != (log ?? page).Installs || page.Last < known) return null;
+                log = page with { Entries = [.. log?.Entries.Skip((int)(page.Base - log.Base)) ?? [], .. page.Entries] };
+                if (log.Base + log.Entries.Length == log.Last) return log;
+                if (page.Entries is []) return null;
+            }
         }
         catch (StoreException error)
         {

@@ -21,7 +21,10 @@ internal sealed class PostgresStrongData(PostgresStore store) : IStrongData, ICe
 
     public async Task<(string Life, long Count)> ProbeAsync(string silo, CancellationToken cancellationToken) =>
         (await store.SendAsync<(string, long)>(
-            new("SELECT * FROM aa.count_probe($1)", [silo], row => (row.GetString(0), row.GetInt64(1)), Writes: true) { IsUrgent = true },
+            new("SELECT * FROM aa.count_probe($1)", [silo], row => (row.GetString(0), row.GetInt64(1)), Writes: true)
+            {
+                IsUrgent = true, StandsFor = PostgresStore.StrongTables,
+            },
             cancellationToken).ConfigureAwait(false))[0];
 
     public Task<LogReply> ExecuteAsync(GroupId group, StoreRequest request, string life, CancellationToken cancellationToken) =>

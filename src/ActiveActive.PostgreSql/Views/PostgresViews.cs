@@ -17,10 +17,20 @@ internal sealed class PostgresViews(PostgresStore store) : IViewStore
 /// <inheritdoc cref="IViewTable"/>
 internal sealed class PostgresView(PostgresStore store, ViewDefinition view) : IViewTable
 {
+    private const string Write = "SELECT aa.write_view($1, $2, $3, $4, $5, $6, $7, $8)";
+
+    /// <summary>Deletes the old rows first: a unique index is checked row by row, and states may have swapped their values.</summary>
+    private const string Replace = Write + " FROM aa.write_view($1, $2, $3, $4, $5, $6, '{}', '{}')";
+
     private readonly Guid _keeper = Guid.NewGuid();
 
     public async Task<ViewRound?> BeginAsync(CancellationToken cancellationToken)
     {
+        if ((await KeepAsync(PostgresCheck.DistrustBlindViews, [], First<string>, cancellationToken).ConfigureAwait(false))
+            .Contains(view.Name))
+            throw new StoreException(
+                CallOutcome.NotApplied,
+                $"its triggers are missing or do not run. Enable them, or run CALL {store.Schema.Name}.drop_view('{view.Name}').");
         var (isStrong, skipped, prefix, suffix) = view.Source;
         var begun = await KeepAsync(
             "SELECT * FROM aa.begin_round($1, $2, $3, $4, $5, $6, $7)",
@@ -28,7 +38,15 @@ internal sealed class PostgresView(PostgresStore store, ViewDefinition view) : I
             row => (new ViewRound(row.GetString(0), row.GetFieldValue<DateTimeOffset>(1)), row.GetBoolean(2)), cancellationToken)
             .ConfigureAwait(false);
         if (begun is not [var (round, mustFill)]) return null;
-        if (mustFill) await RepeatAsync("SELECT aa.fill_view($1, $2)", [view.Name, round.Id], cancellationToken).ConfigureAwait(false);
+        if (!mustFill) return round;
+        // States may have been deleted while no trigger ran. Nobody is answered from a view without a time.
+        await RepeatAsync(
+            $"""
+            DELETE FROM aa.{view.Name}_rows WHERE id = ANY (ARRAY(SELECT id FROM aa.{view.Name}_rows
+                WHERE (SELECT as_of IS NULL AND fill = ARRAY[]::text[] FROM aa.hold_round($1, $2)) LIMIT 4096)) RETURNING true
+            """,
+            [view.Name, round.Id], cancellationToken).ConfigureAwait(false);
+        await RepeatAsync("SELECT aa.fill_view($1, $2)", [view.Name, round.Id], cancellationToken).ConfigureAwait(false);
         return round;
     }
 
@@ -63,17 +81,25 @@ internal sealed class PostgresView(PostgresStore store, ViewDefinition view) : I
         },
         cancellationToken).ConfigureAwait(false);
 
-    public async Task WriteAsync(ViewRound round, IReadOnlyList<ViewRow> rows, CancellationToken cancellationToken)
+    public Task WriteAsync(ViewRound round, IReadOnlyList<ViewRow> rows, CancellationToken cancellationToken) =>
+        WriteAsync(Write, round, rows, cancellationToken);
+
+    private async Task WriteAsync(string statement, ViewRound round, IReadOnlyList<ViewRow> rows, CancellationToken cancellationToken)
     {
         try
         {
             await store.WriteAsync(
-                "SELECT aa.write_view($1, $2, $3, $4, $5, $6, $7, $8)",
+                statement,
                 [
                     view.Name, round.Id, Each(row => row.Of.Id), Each(row => row.Of.Version), Each(row => row.Key),
                     Each(row => Utf8(row.Of.Name)), Each(row => row.Json), Each(row => row.IsFinal ? row.Of.Stamp : (long?)null),
                 ],
                 cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreException error) when (statement == Write && rows.Count > 1
+            && error.InnerException is StoreRejectionException { Code: PostgresErrorCodes.UniqueViolation })
+        {
+            await WriteAsync(Replace, round, rows, cancellationToken).ConfigureAwait(false);
         }
         catch (StoreException error) when (error.InnerException
             is StoreRejectionException { Code: ['2', '2' or '3', ..] or ['5', '4', ..] })

@@ -71,6 +71,7 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
         if (incarnation == _notedUnder) return;
         if (runtime.Keys.Count != ReplicatedKeys.Partitions) await LayoutNotes.NotePartitionsAsync(shard.Data, runtime.Keys.Count);
         await runtime.Formats.NoteAgainAsync(cancellationToken);
+        await runtime.Notes.TryExchangeAsync(cancellationToken);
         // Last: a store with sites and without the other notes is one of an earlier release.
         await runtime.Sites.RegisterConfiguredAsync(runtime.Silo.ToString(), cancellationToken);
         _notedUnder = incarnation;

@@ -14,10 +14,12 @@ internal sealed record RefillStanding(IReadOnlyList<string> Incarnations, int Un
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="StoreException">A store did not answer.</exception>
     public static async Task<RefillStanding> ReadAsync(
-        string site, INoteTables notes, IEnumerable<IReplicatedData> stores, CancellationToken cancellationToken)
+        string site, INoteTables notes, IEnumerable<IReplicatedData> stores, CancellationToken cancellationToken,
+        IEnumerable<SiteId>? without = null)
     {
         var sites = (await notes.ReadAsync(Register.Sites, cancellationToken).ConfigureAwait(false)).Values;
-        var peers = sites.Select(ReplicatedStore.ReadSite).Where(each => each.IsRegistered && each.Site.Value != site).ToArray();
+        var peers = sites.Select(ReplicatedStore.ReadSite).Where(each => each.IsRegistered && each.Site.Value != site)
+            .ExceptBy(without ?? [], each => each.Site).ToArray();
         var partitions = await Task.WhenAll(stores.Select(async (store, partition) =>
         {
             // Only reads that need no script: the server has none until a silo of this version connects.

@@ -26,6 +26,13 @@ internal sealed partial class StateKinds(
     private volatile FrozenDictionary<string, string> _notes = FrozenDictionary<string, string>.Empty;
     private volatile ReplicatedStore? _store;
 
+    /// <summary>False while the store has no notes, and the arbiter has not said whether it should.</summary>
+    public bool AreKnown { get; private set; }
+
+    /// <summary>Those of a store's notes on classes that hold in every site. The others are about that store.</summary>
+    public static Dictionary<string, string> NotesAmong(IReadOnlyDictionary<string, string> notes) =>
+        notes.Where(note => note.Key.Contains('/', StringComparison.Ordinal)).ToDictionary();
+
     public static IEnumerable<(string Name, string Kind)> DeclaredBy(Type grainClass) =>
         AttributesOf(grainClass).Select(state => (state.Name, KindOf(state)));
 
@@ -51,7 +58,7 @@ internal sealed partial class StateKinds(
         }
 
         await Task.WhenAll(noting);
-        _refused = refused.ToFrozenDictionary();
+        (_refused, AreKnown) = (refused.ToFrozenDictionary(), true);
         foreach (var reason in _refused.Values) LogRefused(logger, reason);
 
         // A refused change is not noted, so that it can be taken back.
@@ -105,7 +112,9 @@ internal sealed partial class StateKinds(
         if (!_haveUndeclared.TryAdd(type, true)) return;
         try
         {
-            await Task.WhenAll(NoteUndeclaredAsync(type, CancellationToken.None), otherSites.TellAsync(type));
+            var noting = NoteUndeclaredAsync(type, CancellationToken.None);
+            await noting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(noting, otherSites.TellAsync(type));
         }
         catch (ActiveActiveException)
         {

@@ -23,7 +23,7 @@ internal sealed class UndeclaredStates(IServiceProvider services, TimeProvider t
         Runtime.Link.Peers.Select(async peer =>
         {
             if (!await TryTellAsync(peer, type)) _ = Task.Run(() => KeepTellingAsync(peer, type));
-        }));
+        }).Append(Runtime.Notes.TryExchangeAsync(Runtime.Stopping)));
 
     private static async Task<bool> TryTellAsync(ISiteLinkPeer peer, GrainType type)
     {

@@ -51,6 +51,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             (site.Site, new Lazy<ISiteLink>(services.GetRequiredService<ISiteLink>), membership, silo.SiloAddress, grains, time, metrics,
                 loggers);
         _siteList = new(services.GetService<ISiteList>);
+        Notes = new(this, new(services.GetService<IDataNotes>), loggers.CreateLogger<NoteKeeper>());
         Keys = _options.Store.Keys;
         (Directory, Remembered) = (directory, remembered);
         Memory = new MemoryAge((long)(_options.MaxMemoryAge.TotalSeconds * time.TimestampFrequency));
@@ -106,6 +107,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public MemoryKeeper Keeper { get; }
     public ClassFormats Formats { get; }
     public StateKinds Kinds { get; }
+    public NoteKeeper Notes { get; }
     public GrainMerger Merging { get; }
     public StandIns StandIns { get; }
     public SilentGrains Silent { get; }
@@ -235,9 +237,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             shard.Vouched = new Lazy<Task>(() => Task.Run(auditor.AskOtherSitesAsync));
         }
 
-        var notes = await _store.ReadClassNotesAsync(cancellationToken);
-        await Formats.ReadAsync(notes, cancellationToken);
-        await Kinds.CompareAsync(_store, notes, cancellationToken);
+        await Formats.ReadAsync(await _store.ReadClassNotesAsync(cancellationToken), cancellationToken);
+        await Notes.StartAsync(cancellationToken);
         await Sites.RegisterConfiguredAsync(Silo.ToString(), cancellationToken);
         if (_store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, Site, _store.DurabilityName);
     }
@@ -252,7 +253,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         _watching = Task.Run(() => Watch.RunAsync(_stopping.Token));
         _comparing = Task.Run(() => AntiEntropy.RunAsync(_stopping.Token));
         _keeping = Task.Run(() => Keeper.RunAsync(_stopping.Token));
-        _agreeing = Task.Run(() => Formats.RunAsync(_stopping.Token));
+        _agreeing = Task.Run(() => Task.WhenAll(Formats.RunAsync(_stopping.Token), Notes.RunAsync(_stopping.Token)));
         _auditing = Task.Run(() => Task.WhenAll(_auditors.Select(auditor => auditor.RunAsync(_stopping.Token))));
         return Task.CompletedTask;
     }

@@ -12,15 +12,35 @@ internal sealed record LayoutNotes(string? Name, int? Partitions, StoreLayout? L
 {
     private const string DepartureOf = "departure-";
 
+    public StoreLabel Label { get; private init; } = StoreLabel.None;
+
     public static async Task<LayoutNotes> ReadAsync(IReplicatedData store, CancellationToken cancellationToken = default)
     {
         var notes = await store.Notes.ReadAsync(Register.Layout, cancellationToken).ConfigureAwait(false);
         return new(
-            notes.GetValueOrDefault("name"),
+            notes.GetValueOrDefault(StoreLabel.NameNote),
             int.TryParse(notes.GetValueOrDefault("partitions"), CultureInfo.InvariantCulture, out var partitions) ? partitions : null,
             notes.TryGetValue("layout", out var layout) ? StoreLayout.Decode(layout) : null,
             notes.Where(note => note.Key.StartsWith(DepartureOf, StringComparison.Ordinal))
-                .Select(note => long.Parse(note.Value, CultureInfo.InvariantCulture)).DefaultIfEmpty().Max());
+                .Select(note => long.Parse(note.Value, CultureInfo.InvariantCulture)).DefaultIfEmpty().Max())
+        {
+            Label = StoreLabel.In(notes),
+        };
+    }
+
+    /// <summary>Adds what a store's label lacks. A label is never changed.</summary>
+    /// <exception cref="StoreException">It has another.</exception>
+    public static async Task<StoreLabel> LabelAsync(IReplicatedData store, StoreLabel label, CancellationToken cancellationToken)
+    {
+        var found = (await ReadAsync(store, cancellationToken).ConfigureAwait(false)).Label;
+        if (label.Refuse(found) is null && found.Name is null)
+            found = found with { Name = await NoteAsync(StoreLabel.NameNote, label.Name!).ConfigureAwait(false) };
+        if (label.Refuse(found) is null && found.Installation is null && label.Installation is { } id)
+            found = found with { Installation = await NoteAsync(StoreLabel.InstallationNote, id).ConfigureAwait(false) };
+        return label.Refuse(found) is { } refusal ? throw Refusal(refusal) : found;
+
+        Task<string> NoteAsync(string name, string value) =>
+            store.Notes.RegisterAsync(Register.Layout, name, value, isNew: true, cancellationToken);
     }
 
     public static Task<string> WriteAsync(IReplicatedData store, StoreLayout layout) =>
@@ -46,8 +66,7 @@ internal sealed record LayoutNotes(string? Name, int? Partitions, StoreLayout? L
     /// <inheritdoc cref="ClaimAsync" path="/exception"/>
     public void RequireName(SiteId site, int number)
     {
-        if (Name is not null && Name != $"{site}/{number}")
-            throw Refusal($"the store that was given as {site}/{number} is store {Name}: check the connection strings.");
+        if (new StoreLabel(StoreLabel.NameOf(site, number), null).Refuse(new(Name, null)) is { } refusal) throw Refusal(refusal);
     }
 
     /// <summary>Checks a silo's settings against store 0.</summary>

@@ -141,11 +141,7 @@ internal sealed class PartitionTransfer(ConnectedStore store, SiteLayout layout,
             await RemoveAsync(grains.Skip(1)).ConfigureAwait(false);
         }
 
-        foreach (var id in await shard.Data.Notes.ListParkedAsync(partition, cancellationToken).ConfigureAwait(false))
-        {
-            await RequireSameStepAsync().ConfigureAwait(false);
-            await shard.Data.Notes.UnparkAsync(partition, incarnation, id, cancellationToken).ConfigureAwait(false);
-        }
+        await ClearParkedAsync(shard, partition, cancellationToken).ConfigureAwait(false);
 
         async Task RemoveAsync(IEnumerable<(string Key, GrainRecord? Found)> grains)
         {
@@ -170,6 +166,22 @@ internal sealed class PartitionTransfer(ConnectedStore store, SiteLayout layout,
         {
             yield return page;
             after = last;
+        }
+    }
+
+    /// <summary>Parked events have no version, and this mover may stall after any look at the step while another goes on.</summary>
+    private async Task ClearParkedAsync(StoreShard shard, int partition, CancellationToken cancellationToken)
+    {
+        var (notes, incarnation) = (shard.Data.Notes, shard.Incarnation.Value);
+        var coming = shard == _to ? await _from.Data.Notes.ListParkedAsync(partition, cancellationToken).ConfigureAwait(false) : [];
+        foreach (var id in (await notes.ListParkedAsync(partition, cancellationToken).ConfigureAwait(false)).Except(coming))
+        {
+            if (await notes.ReadParkedAsync(partition, id, cancellationToken).ConfigureAwait(false) is not { } parked) continue;
+            await RequireSameStepAsync().ConfigureAwait(false);
+            await notes.UnparkAsync(partition, incarnation, id, cancellationToken).ConfigureAwait(false);
+            if ((await layout.RefreshAsync().ConfigureAwait(false)).RouteOf(partition) is var now
+                && now.Store == shard.Number && now.Arrival != step.RouteOf(partition).Arrival)
+                await notes.ParkAsync(partition, incarnation, id, parked, cancellationToken).ConfigureAwait(false);
         }
     }
 }

@@ -299,7 +299,8 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
 
     private long SinceOf(string grain, GrainRecord record)
     {
-        lock (_gate) return _reported.SinceOf(grain, record, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var lastSweep = runtime.Time.GetUtcNow() - runtime.Options.SweepPeriod;
+        lock (_gate) return _reported.SinceOf(grain, record, lastSweep.ToUnixTimeMilliseconds());
     }
 
     private bool IsInHub(string grain)

@@ -11,6 +11,7 @@ namespace ActiveActive.Replication;
 internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger logger)
 {
     private const string Configured = "found in the configuration";
+    private const string Followed = "removed at the arbiter";
 
     /// <summary>Registers the configured sites that the store does not know.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
@@ -22,6 +23,19 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
             var kept = await runtime.Store.RegisterSiteAsync(
                 new RegisteredSite(site, true, runtime.Time.GetUtcNow(), silo, Configured), isNew: true, cancellationToken);
             if (!kept.IsRegistered) LogRemoved(logger, site, kept.At, kept.By, kept.Reason);
+        }
+    }
+
+    /// <summary>Takes removals from the arbiter, for a store that is newer than they are. What an operator has said here stays.</summary>
+    public async Task FollowAsync(IReadOnlySet<SiteId> removed, CancellationToken cancellationToken)
+    {
+        var known = (await ListAsync(cancellationToken)).ToDictionary(site => site.Site);
+        foreach (var peer in runtime.Peers)
+        {
+            var (reason, isIn) = (known.GetValueOrDefault(peer)?.Reason, !removed.Contains(peer));
+            if (isIn ? reason == Followed : reason is null or Configured)
+                await RecordAsync(
+                    new RegisteredSite(peer, isIn, runtime.Time.GetUtcNow(), $"{runtime.Silo}", isIn ? Configured : Followed));
         }
     }
 
@@ -46,7 +60,7 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     {
         if (site == runtime.Site) throw new ConflictException(
             $"site {site} cannot remove itself: remove it from the other sites, and stop it.");
-        if (!(await ListAsync()).Any(s => s.Site == site && s.IsRegistered))
+        if (!(await ListAsync()).Any(s => s.Site == site && (s.IsRegistered || s.Reason == Followed)))
             throw new ConflictException($"site {site} is not registered at site {runtime.Site}.");
         if (runtime.SiteList is { } list) await list.RemoveAsync(site, by, reason);
         return await RecordAsync(new RegisteredSite(site, false, runtime.Time.GetUtcNow(), by, reason));

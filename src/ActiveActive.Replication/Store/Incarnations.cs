@@ -77,11 +77,7 @@ public sealed partial class Incarnations(Func<string> mint, string restored = ""
         return answer switch
         {
             ["restoring", ""] => (null, "it is not empty: a backup is restored to an empty store only."),
-            ["restoring", var move] when move.StartsWith(Move, StringComparison.Ordinal) => (null,
-                "'operator move-store' has moved the site away from it, or has not finished moving it here. Finish the move, and set "
-                + "Store:ConnectionString to the new store; or go back with 'operator move-store --reopen'."),
-            ["restoring", var backup] =>
-                (null, $"the restore of backup {backup} to it is not finished: run 'operator restore' again, with the same backup."),
+            ["restoring", var restore] => (null, WhyClosed(restore)),
             [var incarnation, var reason] => (new(incarnation, Enum.Parse<StoreIncarnationReason>(reason, ignoreCase: true)), null),
             _ => (null, "its identity record cannot be read."),
         };
@@ -99,6 +95,12 @@ public sealed partial class Incarnations(Func<string> mint, string restored = ""
             _current = settled;
         }
     }
+
+    /// <summary>Why silos are kept out of a store that is marked with a restore.</summary>
+    internal static string WhyClosed(string restore) => restore.StartsWith(Move, StringComparison.Ordinal)
+        ? "'operator move-store' has moved the site away from it, or has not finished moving it here. Finish the move, and set "
+            + "Store:ConnectionString to the new store; or go back with 'operator move-store --reopen'."
+        : $"the restore of backup {restore} to it is not finished: run 'operator restore' again, with the same backup.";
 
     private bool HasEnded(string incarnation)
     {

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Text;
+using ActiveActive.Store;
 using StackExchange.Redis;
 
 namespace ActiveActive.Replication;
@@ -27,7 +28,7 @@ public sealed record ReplicatedKeys(string ServiceId)
     internal int Count { get; init; } = Partitions;
 
     /// <summary>See <see cref="Register.Layout"/>.</summary>
-    internal RedisKey Layout => $"{ServiceId}/replicated/layout";
+    internal RedisKey Layout => StoreClaim.KeyOf(ServiceId);
 
     /// <summary>The store's identity: run id and incarnation.</summary>
     public RedisKey Identity => $"{ServiceId}/replicated/identity";

@@ -32,6 +32,14 @@ public sealed record BackupHeader
     /// <summary>How many of them may lack data that their store had lost; null for none.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Unfilled { get; set; }
+
+    /// <summary>The notes on which kind each state has and had; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Dictionary<string, string>? Kinds { get; set; }
+
+    /// <summary>The sites that were removed; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string[]? Removed { get; set; }
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>
@@ -43,6 +51,10 @@ public sealed record BackupSummary
 
     /// <summary>Number of records of each kind of state.</summary>
     public required IReadOnlyDictionary<BackupPart, long> Records { get; init; }
+
+    /// <summary>How many states were left out because the store had damaged them; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal int? Skipped { get; set; }
 }
 
 /// <summary>Serializer contract of both.</summary>

@@ -35,6 +35,9 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
     /// <summary>Whether records of version 2 may be added.</summary>
     internal bool IsVersionTwo { get; private set; }
 
+    /// <summary>See <see cref="BackupSummary.Skipped"/>.</summary>
+    internal int Skipped { get; set; }
+
     /// <summary>Begins a backup.</summary>
     /// <param name="stream">Where it goes; stays open.</param>
     /// <param name="header">The backup's header.</param>
@@ -88,7 +91,7 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
     public async Task<BackupSummary> CompleteAsync(DateTimeOffset endedAt, CancellationToken cancellationToken = default)
     {
         await FlushAsync(cancellationToken).ConfigureAwait(false);
-        var summary = new BackupSummary { EndedAt = endedAt, Records = _records };
+        var summary = new BackupSummary { EndedAt = endedAt, Records = _records, Skipped = Skipped > 0 ? Skipped : null };
         await WriteBlockAsync(
             BackupFormat.End, JsonSerializer.SerializeToUtf8Bytes(summary, BackupJson.Default.BackupSummary), cancellationToken)
             .ConfigureAwait(false);

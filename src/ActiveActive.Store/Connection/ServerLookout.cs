@@ -167,6 +167,7 @@ internal sealed partial class ServerLookout
             ?? (facts.Kind == StoreServerKind.Garnet
                 ? await IsolatesScriptsAsync(found).ConfigureAwait(false) ? null : ScriptIsolation.Refusal
                 : await ScriptRights.RefusalAsync(evaluator, _scripts, _options.TrialKey).ConfigureAwait(false))
+            ?? (_options.Claim is { } claim ? await claim.RefuseAsync(evaluator).ConfigureAwait(false) : null)
             ?? await _admission.AdmitAsync(facts, evaluator, deadline.Token).ConfigureAwait(false);
         if (refusal is not null)
         {

@@ -86,7 +86,7 @@ public sealed partial class StoreWatch : IAsyncDisposable
 
     private async Task LookAsync()
     {
-        var judge = new StoreJudge();
+        var (judge, quietLooks) = (new StoreJudge(), 0L);
         var trial = Task.FromResult(StoreTrial.None);
         var (answered, refused, ended) = (0L, 0L, 0L);
         using var timer = new PeriodicTimer(LookEvery, _time);
@@ -102,7 +102,8 @@ public sealed partial class StoreWatch : IAsyncDisposable
             var hasChanged = judge.Look(new(nowAnswered - answered, nowRefused - refused, underWay + nowEnded - ended, tried));
             (answered, refused, ended) = (nowAnswered, nowRefused, nowEnded);
             if (hasChanged) Tell(judge.Fault);
-            if (judge.WantsTrial && trial.IsCompleted) trial = TryAsync();
+            // Also now and then while writes are answered: those that hang may be of another kind.
+            if ((judge.WantsTrial || ++quietLooks % StoreJudge.IdleLooks == 0) && trial.IsCompleted) trial = TryAsync();
         }
     }
 

@@ -239,6 +239,14 @@ public sealed class AdminClient : IDisposable
     internal Task<JsonElement> SendJsonAsync(HttpMethod method, string path, string? json, CancellationToken cancellationToken) =>
         CallAsync(method, path, json is null ? null : Json(json), AdminJson.Default.JsonElement, cancellationToken);
 
+    /// <summary>One step of comparing, or of repairing, the copies of a group of strong state.</summary>
+    internal Task<ComparedStep> CompareAsync(int group, long after, bool repairs, string? keep, CancellationToken cancellationToken) =>
+        CallAsync(
+            repairs ? HttpMethod.Post : HttpMethod.Get,
+            string.Create(CultureInfo.InvariantCulture, $"admin/ownership/{(repairs ? "repair" : "compare")}?group={group}&after={after}")
+                + (keep is null ? "" : $"&keep={Uri.EscapeDataString(keep)}"),
+            null, CopiesJson.Default.ComparedStep, cancellationToken);
+
     private static Func<HttpContent> Json(string json) => () => new StringContent(json, Encoding.UTF8, "application/json");
 
     private Task<ParkedResults> ActAsync(string what, ParkedActRequest act, CancellationToken cancellationToken) => PostAsync(

@@ -18,7 +18,8 @@ internal static class FarCommands
                 var document = await admin.GetOwnershipAsync(stop).ConfigureAwait(false);
                 common.Screen(parsed).Show(new { far = document.Far, document.Unknown }, console =>
                 {
-                    foreach (var line in Describe(document.Far).Concat(document.Unknown)) console.WriteLine(line);
+                    foreach (var line in Describe(document.Far).Concat(DescribeReplicated(document.Far)).Concat(document.Unknown))
+                        console.WriteLine(line);
                 });
                 return document.Far is { IsPromoted: false, BehindMs: not null, Trouble: null } ? ClientProgram.Ok : ClientProgram.Failed;
             }),
@@ -54,6 +55,10 @@ internal static class FarCommands
         };
         if (far is { Trouble: not null, BehindMs: not null }) yield return $"if the city is lost: operator far promote {far.Site}";
     }
+
+    private static IEnumerable<string> DescribeReplicated(FarSiteReport? far) => far is not { IsPromoted: false } ? []
+        : far.ReplicatedMs is { } age ? [$"of replicated state, it may lack the writes of the last {Seconds(age)}"]
+        : ["what it lacks of replicated state is unknown"];
 
     private static string Seconds(long milliseconds) => string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 1000.0:0.0} s");
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActiveActive.Client.Admin;
 using ActiveActive.Client.Terminal;
+using ActiveActive.Client.Verify;
 using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
@@ -16,10 +17,16 @@ internal static class RepairCommand
         {
             Description = "site to compare with the others (default: the first); differences are repaired on both sides", HelpName = "SITE"
         };
-        var partition = new Option<int?>("--partition") { Description = "partition to compare (default: all)", HelpName = "N" };
+        var partition = new Option<int?>("--partition") { Description = "only this partition of replicated state", HelpName = "N" };
         partition.BetweenIfGiven(0, DigestPage.Partitions - 1);
         var command = new Command(
-            "repair", "Compare the sites' replicated state by digest, and exchange the differences. Exits 1 if any remain.");
+            "repair", "Compare the sites' replicated and strong state, and mend the differences. Exits 1 if any remain.");
+        var keep = new Option<string?>("--keep")
+        {
+            Description = "where it is unclear which copy of a strong state is good, overwrite the others with this site's",
+            HelpName = "SITE",
+        };
+        command.Options.Add(keep);
         command.Options.Add(site);
         command.Options.Add(partition);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
@@ -44,8 +51,15 @@ internal static class RepairCommand
                 at, results.Select(r => r.Partition).Distinct().Count(), results.Sum(r => r.Differences), results.Sum(r => r.Sent),
                 results.Sum(r => r.Received), results.Sum(r => r.Refused),
                 results.Sum(r => r.Bytes), Math.Round(TimeProvider.System.GetElapsedTime(started).TotalSeconds, 3));
-            screen.Show(summary, console => console.WriteLine(Text(summary)));
-            return summary.Refused > 0 ? ClientProgram.Failed : ClientProgram.Ok;
+            var strong = parsed.GetValue(partition) is not null ? null
+                : await new StrongCheck(admin, screen) { Repairs = true, Keep = parsed.GetValue(keep) }
+                    .RunAsync(common.Timeout(parsed), stop).ConfigureAwait(false);
+            screen.Show(summary with { Strong = strong }, console =>
+            {
+                console.WriteLine(Text(summary));
+                StrongCheck.Show(console, strong);
+            });
+            return summary.Refused > 0 || strong?.HasFailed == true ? ClientProgram.Failed : ClientProgram.Ok;
         });
     }
 
@@ -64,5 +78,6 @@ internal static class RepairCommand
 
     /// <summary>What a repair found and fixed.</summary>
     private sealed record RepairSummary(
-        string Site, int Partitions, long Differences, long Sent, long Received, long Refused, long Bytes, double ElapsedSeconds);
+        string Site, int Partitions, long Differences, long Sent, long Received, long Refused, long Bytes, double ElapsedSeconds,
+        StrongResult? Strong = null);
 }

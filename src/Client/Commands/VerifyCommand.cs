@@ -7,7 +7,7 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>verify</c>: whether the sites hold the same replicated state.</summary>
+/// <summary><c>verify</c>: whether the sites hold the same replicated and strong state.</summary>
 internal static class VerifyCommand
 {
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(1);
@@ -20,7 +20,7 @@ internal static class VerifyCommand
             "--wait", "how long to recheck differences, since replication lags briefly under writes",
             ("0s", "24h"), "10s");
         var command = new Command(
-            "verify", "Compare the sites' replicated state, state by state. Exits 0 if identical, 1 if anything differs "
+            "verify", "Compare the sites' replicated and strong state. Exits 0 if identical, 1 if anything differs "
                 + "or a site does not respond.");
         command.Options.Add(sites);
         command.Options.Add(wait);
@@ -36,8 +36,18 @@ internal static class VerifyCommand
             var result = await new StateVerifier(admin, named, TimeProvider.System)
                 .RunAsync(parsed.Time(wait), progress.Tell, stop).ConfigureAwait(false);
             progress.Dispose();
-            screen.Show(result, console => Show(console, result));
-            return result.Identical ? ClientProgram.Ok : ClientProgram.Failed;
+            var strong = await new StrongCheck(admin, screen) { Sites = named }.RunAsync(parsed.Time(wait), stop).ConfigureAwait(false);
+            var identical = result.Identical && !strong.HasFailed;
+            screen.Show(
+                new { result.Sites, result.States, result.Differing, result.Differences, result.Passes, result.ElapsedSeconds, identical,
+                    strong },
+                console =>
+                {
+                    Show(console, result);
+                    StrongCheck.Show(console, strong);
+                    if (strong.Differing > 0) console.WriteLine("'client repair' mends what has a good copy");
+                });
+            return identical ? ClientProgram.Ok : ClientProgram.Failed;
         });
     }
 
@@ -48,7 +58,7 @@ internal static class VerifyCommand
         {
             console.WriteLine(
                 string.Create(CultureInfo.InvariantCulture,
-                    $"identical: {result.States} grains at {names} hold the same bytes ({result.ElapsedSeconds:0.0} s)"));
+                    $"identical: {result.States} grains at {names} have the same replicated state ({result.ElapsedSeconds:0.0} s)"));
             return;
         }
 

@@ -97,6 +97,9 @@ public sealed class WorldLocator(WorldSettings settings)
     /// <summary>Data folder of the local world.</summary>
     internal string Folder => settings.Folder ?? DefaultFolder;
 
+    /// <summary>Whether the operator has named that folder.</summary>
+    internal bool IsNamed => settings.Folder is not null;
+
     private string WorldFile => Path.Combine(Folder, "world.json");
 
     private WorldDocument ReadWorld(string instead)

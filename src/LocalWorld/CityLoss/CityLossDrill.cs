@@ -48,6 +48,7 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
         [
             new("EnoughSeen", "writes and transfers reached the far site: the other verdicts are meaningful",
                 kept.All(values => WriteChain.Kept(values) > 0) && balances.Any(balance => balance != 0) ? [] : ["some callers' did not."]),
+            new("WritesLost", "acknowledged writes were lost: the verdicts on the loss are meaningful", lost > 0 ? [] : ["none was."]),
             new("ConsistentCut", "no write is there without those that were acknowledged before it",
                 [.. _chains.Zip(kept).SelectMany(chain => chain.First.FindHoles(chain.Second))]),
             new("NoTransactionSplit", "the accounts add up", balances.Sum() == 0 ? [] : [$"their sum is {balances.Sum()}."]),
@@ -75,11 +76,24 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
             if ((await world.Clients.Admin.GetOwnershipAsync(abort)).Far?.BehindMs is { } age) behind.Add(age);
         behind.Sort();
         if (behind.Count > 0) voice.Say($"site {_far} was {behind[behind.Count / 2]} ms behind in the median, and {behind[^1]} ms at most");
+        await LeaveFarSiteBehindAsync(control, abort);
         var refusals = await Task.WhenAll(_city.Select(site => control.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = 600 }, abort)));
         if (refusals.OfType<string>().FirstOrDefault() is { } why) throw new WorldException($"the city could not be killed: {why}");
         voice.Say($"the city is lost: {string.Join(" and ", _city)}, with their members of the arbiter");
         return time.GetUtcNow();
+    }
+
+    /// <summary>Otherwise the last cut often has every write, and nothing is there to announce or to list.</summary>
+    private async Task LeaveFarSiteBehindAsync(ControlClient control, CancellationToken abort)
+    {
+        foreach (var site in _city)
+            if (await control.InjectAsync(
+                new FaultRequest { Kind = FaultKinds.Cut, Target = $"link:{site}-{_far}", DurationSeconds = 600 }, abort) is { } why)
+                throw new WorldException($"site {_far} could not be cut off: {why}");
+        var before = _chains.Select(chain => chain.Acknowledged).ToArray();
+        await new Polling(time, SettleWithin, Pause).WhileAsync(
+            () => Task.FromResult(_chains.Zip(before).All(chain => chain.First.Acknowledged > chain.Second + 1) ? null : "writes"), abort);
     }
 
     private async Task ReturnAsync(ControlClient control, string lostFile, CancellationToken abort)

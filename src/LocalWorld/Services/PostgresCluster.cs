@@ -19,12 +19,13 @@ internal sealed class PostgresCluster
     private readonly string _setpriv;
 
     /// <param name="folder">Folder of the cluster; created if missing.</param>
+    /// <param name="binaries">Its version; null for that of its data, or the first that is installed.</param>
     /// <exception cref="WorldException">PostgreSQL, or what is needed to run it as another user, is missing.</exception>
-    public PostgresCluster(string folder)
+    public PostgresCluster(string folder, PostgresBinaries? binaries = null)
     {
         _folder = folder;
         _data = Path.Combine(folder, "data");
-        _binaries = PostgresBinaries.For(_data);
+        _binaries = binaries ?? PostgresBinaries.For(_data);
         _user = ServiceUser.ForRoot();
         _setpriv = _user is null ? "" : InstalledProgram.Find("setpriv")
             ?? throw new WorldException(

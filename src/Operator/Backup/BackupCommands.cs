@@ -19,7 +19,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     private static readonly TimeSpan TellEvery = TimeSpan.FromSeconds(5);
 
     private readonly Option<string?> _site = new("--site")
-    { Description = "site whose store to use (default: the first store's site)", HelpName = "SITE" };
+    { Description = "site whose store to use (default: the backup's, or the first store's)", HelpName = "SITE" };
     private readonly Option<bool> _withoutStrong = new("--without-strong")
     { Description = "skip strong state; no arbiter is needed" };
 
@@ -43,9 +43,10 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var file = parsed.GetValue(to) ?? throw new UsageException(
                 "--to FILE is required; to check a backup, use 'backup check FILE'.");
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
-            var own = SiteOf(parsed.GetValue(_site), found.AllStores());
             var arbiter = parsed.GetValue(_withoutStrong) ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
             using var _ = arbiter as IDisposable;
+            var given = await found.LookAsync(arbiter, stop).ConfigureAwait(false);
+            var own = await given.RequireAsync(parsed.GetValue(_site), stop).ConfigureAwait(false);
             var backup = new SiteBackup(own, arbiter, TimeProvider.System) { AllowsIncomplete = parsed.GetValue(incomplete) };
             var (header, summary, damaged) = await TellingAsync(
                 screen, () => backup.Progress,
@@ -81,21 +82,25 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         command.SetAction(async (parsed, stop) =>
         {
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
-            var stores = found.AllStores();
-            var own = SiteOf(parsed.GetValue(_site), stores);
-            // Without strong state, the other site may already have been restored from its own backup.
-            if (parsed.GetValue(_withoutStrong)) stores = [own];
-            return await BackupFile.ReadAsync(parsed.GetValue(from)!, async (header, _, records) =>
+            return await BackupFile.ReadAsync(parsed.GetValue(from)!, async (header, summary, records) =>
             {
                 var arbiter = parsed.GetValue(_withoutStrong) || header.Groups == 0
                     ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
                 using var connected = arbiter as IDisposable;
+                var given = await found.LookAsync(arbiter, stop, header.ServiceId).ConfigureAwait(false);
+                if (parsed.GetValue(_site) is null && given.All.All(set => set.Site.Value != header.Site))
+                    throw new UsageException(
+                        $"it is a backup of site {header.Site}: add --store {header.Site}=CONNECTION, or give it to another with --site.");
+                var own = given.Of(parsed.GetValue(_site) ?? header.Site);
+                // Without strong state, the other site may already have been restored from its own backup.
+                IReadOnlyList<StoreSet> stores = parsed.GetValue(_withoutStrong) ? [own] : given.All;
+                foreach (var gap in GapsOf(header, summary)) screen.Line(gap);
                 var restore = new SiteRestore(own.Site, stores, arbiter, TimeProvider.System);
                 var states = await TellingAsync(screen, () => restore.Progress, restore.RunAsync(header, records(stop), stop))
                     .ConfigureAwait(false);
-                var took = TimeProvider.System.GetElapsedTime(began);
+                var (took, incomplete) = (TimeProvider.System.GetElapsedTime(began), GapsOf(header, summary).Any());
                 screen.Show(
-                    new { backup = header.Id, site = own.Site.Value, records = states, seconds = took.TotalSeconds },
+                    new { backup = header.Id, site = own.Site.Value, records = states, seconds = took.TotalSeconds, incomplete },
                     console => console.Write(
                         $"{states:N0} states are in the store of site {own.Site} again, after {took.TotalSeconds:0.0} s: "
                         + "start the silos\n"));
@@ -103,13 +108,6 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             }, stop).ConfigureAwait(false);
         });
         return command;
-    }
-
-    public static StoreSet SiteOf(string? name, IReadOnlyList<StoreSet> stores)
-    {
-        if (name is null) return stores[0];
-        return stores.FirstOrDefault(s => s.Site.Value == name)
-            ?? throw new UsageException($"the store of site {name} is unknown: specify it with --store {name}=CONNECTION.");
     }
 
     /// <summary>Fails before any work is done if the arbiter does not answer.</summary>
@@ -127,7 +125,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         {
             file, backup = header.Id, header.ServiceId, header.Site, header.BeganAt, summary.EndedAt, header.Groups,
             records = summary.Records, bytes = new FileInfo(file).Length, damaged, seconds = took.TotalSeconds,
-            unfilled = header.Unfilled ?? 0,
+            unfilled = header.Unfilled ?? 0, skipped = summary.Skipped ?? 0,
         },
         console =>
         {
@@ -136,12 +134,17 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
                 $"{file}: service '{header.ServiceId}', site {header.Site}, of {summary.EndedAt:u}, "
                 + $"{new FileInfo(file).Length / 1e6:N1} MB\n"));
             foreach (var (part, count) in summary.Records) console.Write($"  {count:N0} records of {NameOf(part)}\n");
-            if (header.Unfilled is { } unfilled)
-                console.Write($"  INCOMPLETE: {unfilled} partitions had not been refilled from the other site\n");
+            foreach (var gap in GapsOf(header, summary)) console.Write($"  {gap}\n");
             foreach (var state in damaged)
                 console.Write($"  NOT in it, because the store has damaged it: {state}. Run 'client repair', and back up again\n");
             console.Write($"  {took.TotalSeconds:0.0} s\n");
         });
+
+    private static IEnumerable<string> GapsOf(BackupHeader header, BackupSummary summary)
+    {
+        if (header.Unfilled is { } unfilled) yield return $"INCOMPLETE: {unfilled} partitions had not been refilled from the other site";
+        if (summary.Skipped is { } skipped) yield return $"INCOMPLETE: {skipped} damaged states were left out";
+    }
 
     private static string NameOf(BackupPart part) => part switch
     {
@@ -168,28 +171,16 @@ internal static class BackupFile
     {
         if (File.Exists(path) && !replaces)
             throw new UsageException($"'{path}' already exists: choose another name, or overwrite it with --force.");
-        var unfinished = $"{path}.unfinished";
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            T result;
-            await using (var stream = new FileStream(unfinished, options))
-            {
-                result = await write(stream).ConfigureAwait(false);
-                stream.Flush(flushToDisk: true);
-            }
-
-            File.Move(unfinished, path, overwrite: replaces);
+            using var file = new WholeFile(path);
+            var result = await write(file.Stream).ConfigureAwait(false);
+            file.Finish(replaces);
             return result;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new UsageException($"'{path}' cannot be written: {error.Message}");
-        }
-        finally
-        {
-            File.Delete(unfinished);
         }
     }
 

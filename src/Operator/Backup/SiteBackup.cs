@@ -32,29 +32,41 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
         Stream stream, CancellationToken cancellationToken)
     {
         var (site, stores) = (given.Site, (await given.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false)).RequireAtRest());
+        if (AllowsIncomplete && arbiter is null
+            && !await stores[0].ReadAsync(_ => Task.FromResult(true), false, cancellationToken).ConfigureAwait(false))
+        {
+            using var empty = await BackupWriter.CreateAsync(stream, NewHeader(), cancellationToken).ConfigureAwait(false);
+            return (empty.Header, await empty.CompleteAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false), []);
+        }
+
         await using var strong = new OpenStores<IStrongInspection>(
             number => stores[number].InspectStrongAsync(mayFence: false, cancellationToken), store => store);
         await using var replicated = new OpenStores<IReplicatedData>(
-            number => stores[number].InspectReplicatedAsync(cancellationToken), store => store.Session);
+            number => stores[number].ToRead.InspectReplicatedAsync(cancellationToken), store => store.Session);
         foreach (var number in stores.Used)
         {
             var notes = await LayoutNotes.ReadAsync(await replicated.OpenAsync(number).ConfigureAwait(false), cancellationToken)
                 .ConfigureAwait(false);
             notes.RequireName(site, number);
+            if ((await replicated.All[number].ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring is { Length: > 0 } closed)
+                throw new ConflictException($"the store of site {site} is not its current one: {Incarnations.WhyClosed(closed)}");
             if (number > 0 && notes.Name is null)
                 throw new ConflictException($"the store that was given as {site}/{number} is empty: check its connection string.");
             await strong.OpenAsync(number).ConfigureAwait(false);
         }
 
-        await using var states = await stores[0].OpenSiteStatesAsync().ConfigureAwait(false);
+        await using var states = await stores[0].ToRead.OpenSiteStatesAsync().ConfigureAwait(false);
         var (groups, epoch) = arbiter is null
             ? default : await StrongBackup.LookAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
+        var known = await BackupNotes.ReadAsync(replicated.All[0].Notes, arbiter, cancellationToken).ConfigureAwait(false);
         var filled = await WhenRefilledAsync(ReadRefillAsync, cancellationToken).ConfigureAwait(false);
-        var header = new BackupHeader
+        var header = NewHeader() with
         {
-            Id = Guid.NewGuid().ToString("N"), ServiceId = given.ServiceId, Site = site.Value, BeganAt = time.GetUtcNow(), Groups = groups,
+            Groups = groups,
             Epoch = epoch.Value, Partitions = stores.Partitions == ReplicatedKeys.Partitions ? null : stores.Partitions,
             Unfilled = filled.Unfilled > 0 ? filled.Unfilled : null,
+            Kinds = known.Kinds.Count > 0 ? known.Kinds : null,
+            Removed = known.Removed is [] ? null : [.. known.Removed.Select(removed => removed.Value)],
         };
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
         // Strong state last, so the backup never has a cart emptied by an order without that order.
@@ -72,12 +84,17 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
                 + "back up the other site. For an empty backup, add --allow-incomplete.");
         var logs = stores.Used.Length == 1 ? strong.All[0] : new ShardedInspection(strong.All, stores.Layout!.Groups);
         if (arbiter is not null) await StrongBackup.SaveAsync(logs, site, arbiter, writer, time, cancellationToken).ConfigureAwait(false);
+        writer.Skipped = damaged.Count;
         return (header, await writer.CompleteAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false), damaged);
 
         Task<RefillStanding> ReadRefillAsync() => RefillStanding.ReadAsync(
             site.Value, replicated.All[0].Notes,
-            Enumerable.Range(0, stores.Partitions).Select(each => replicated.All[stores.StoreOf(each)]), cancellationToken);
+            Enumerable.Range(0, stores.Partitions).Select(each => replicated.All[stores.StoreOf(each)]),
+            cancellationToken, [.. known.Removed, .. known.Far]);
     }
+
+    private BackupHeader NewHeader() =>
+        new() { Id = Guid.NewGuid().ToString("N"), ServiceId = given.ServiceId, Site = given.Site.Value, BeganAt = time.GetUtcNow() };
 
     private async Task<RefillStanding> WhenRefilledAsync(Func<Task<RefillStanding>> read, CancellationToken cancellationToken)
     {

@@ -34,7 +34,7 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         await using var replicated = new OpenStores<ReplicatedRestore>(
             number => own[number].BeginRestoreAsync(backup.Id, time, cancellationToken), restore => restore);
         foreach (var number in own.Used) await replicated.OpenAsync(number).ConfigureAwait(false);
-        await own[0].UseAsync(data => LayoutNotes.NotePartitionsAsync(data, own.Partitions), cancellationToken).ConfigureAwait(false);
+        await NoteAsync(own, backup, cancellationToken).ConfigureAwait(false);
         await using var strongStore = arbiter is null || backup.Groups == 0 ? null : own.OpenStrong(backup.Groups, arbiter);
         var strong = strongStore is null
             ? null : await StrongRestore.BeginAsync(strongStore, arbiter!, site, backup, time, cancellationToken).ConfigureAwait(false);
@@ -71,6 +71,7 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         if (backup.ServiceId != own.ServiceId)
             throw new UsageException($"it is a backup of service '{backup.ServiceId}', not of '{own.ServiceId}': see --service-id.");
         if (!ReplicatedKeys.IsCount(own.Partitions)) throw new BackupException($"its {own.Partitions} partitions need a later release.");
+        await RequireNobodysAsync(own, backup, cancellationToken).ConfigureAwait(false);
         await CloseAgainAsync(own, backup.Id, cancellationToken).ConfigureAwait(false);
         foreach (var set in stores)
             foreach (var number in set.Connections.Keys)
@@ -89,14 +90,14 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
     /// <summary>An earlier run may have opened some stores. No silo has used them as long as store 0 is closed.</summary>
     private static async Task CloseAgainAsync(StoreSet own, string backup, CancellationToken cancellationToken)
     {
-        var (_, restoring) = await own[0].UseAsync(data => data.ReadUseAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+        var (_, restoring) = await own[0].ReadUseAsync(cancellationToken).ConfigureAwait(false);
         if (restoring != backup || await BondOfAsync(0).ConfigureAwait(false) is not { } bond) return;
         foreach (var number in own.Connections.Keys)
             if (await BondOfAsync(number).ConfigureAwait(false) == bond)
                 await own[number].CloseAsync(backup, cancellationToken).ConfigureAwait(false);
 
-        async Task<string?> BondOfAsync(int number) => (await own[number].UseAsync(
-            data => data.Notes.ReadAsync(Register.Layout, cancellationToken), cancellationToken).ConfigureAwait(false))
+        async Task<string?> BondOfAsync(int number) => (await own[number].ReadAsync(
+            data => data.Notes.ReadAsync(Register.Layout, cancellationToken), [], cancellationToken).ConfigureAwait(false))
             .GetValueOrDefault(Bond);
     }
 
@@ -107,5 +108,31 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
             throw new ConflictException(
                 $"the store of site {other} is not empty. A restore needs an empty installation: stop all silos, empty every site's store "
                 + "and the arbiter, and try again.");
+    }
+
+    /// <summary>A live installation's arbiter would take the restored store for its site's (O7).</summary>
+    private async Task RequireNobodysAsync(StoreSet own, BackupHeader backup, CancellationToken cancellationToken)
+    {
+        var view = arbiter is null ? null : await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false);
+        var isRerun = (await own[0].ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring == backup.Id;
+        if (!isRerun) await RequireEmptyAsync(site, own[0], backup.Id, cancellationToken).ConfigureAwait(false);
+        if (view is { Groups: > 0 }
+            && !(isRerun && view.MarkOf(StoreLabel.NameOf(site, 0)) == await own[0].ReadMarkAsync(cancellationToken).ConfigureAwait(false)))
+            throw new ConflictException(StrongRestore.HasGroups);
+        foreach (var set in stores)
+            await new GivenStores(stores, view).RequireAsync(set.Site.Value, cancellationToken, mayBeEmpty: true).ConfigureAwait(false);
+    }
+
+    /// <summary>It is a new installation, so whatever is left of the one that was backed up is refused.</summary>
+    private async Task NoteAsync(StoreSet own, BackupHeader backup, CancellationToken cancellationToken)
+    {
+        var installation = arbiter is null
+            ? null : await arbiter.LabelAsync(own.ServiceId, id: null, cancellationToken).ConfigureAwait(false);
+        await own.LabelAsync(installation, cancellationToken).ConfigureAwait(false);
+        var data = await own[0].InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = data.Session;
+        await LayoutNotes.NotePartitionsAsync(data, own.Partitions).ConfigureAwait(false);
+        await BackupNotes.RestoreAsync(backup, stores.Select(set => set.Site), data.Notes, arbiter, cancellationToken)
+            .ConfigureAwait(false);
     }
 }

@@ -31,11 +31,24 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
 
     private static async Task RequireStoreAsync(StoreSet store, FarCut cut, CancellationToken stop)
     {
-        await using var logs = await StoredGroupLogs.ConnectAsync(store, arbiter: null, stop).ConfigureAwait(false);
+        await using var logs = await StoredGroupLogs.ConnectAsync(store, arbiter: null, stop, mayFence: false).ConfigureAwait(false);
         if ((await logs.ReadAsync(new(0), stop).ConfigureAwait(false)).Incarnation != cut.Incarnation)
             throw new ConflictException(
                 $"site {store.Site} is not the far site, or its store has lost its data: nothing was changed. "
                 + "'client far status' names the far site.");
+    }
+
+    /// <summary>Another arbiter would show no silo of the city running.</summary>
+    private static async Task RequirePairIfUpAsync(ArbiterPair pair, CancellationToken stop)
+    {
+        try
+        {
+            if (await pair.RefuseAsync(stop).ConfigureAwait(false) is { } mismatch) throw new ConflictException(mismatch);
+        }
+        catch (ArbiterUnreachableException)
+        {
+            // It is lost with the city.
+        }
     }
 
     private Command Promote()
@@ -51,10 +64,12 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
         command.SetAction(async (parsed, stop) =>
         {
             var (screen, given) = (common.Screen(parsed), access(parsed));
-            var set = BackupCommands.SiteOf(parsed.GetValue(site), given.AllStores()) with { Needed = StoreDurability.PowerLoss };
             using var far = OpenFar(parsed);
+            var stores = await given.LookAsync(far, stop).ConfigureAwait(false);
+            var set = stores.Of(parsed.GetValue(site)) with { Needed = StoreDurability.PowerLoss };
             var promotion = new FarPromotion(far, set.Site, leaseSpan(parsed), TimeProvider.System);
             var state = await promotion.LookAsync(stop).ConfigureAwait(false);
+            await stores.RequireAsync(set.Site.Value, stop).ConfigureAwait(false);
             await RequireStoreAsync(set, state.Cut!, stop).ConfigureAwait(false);
             if (state.Authority.State == AuthorityState.Far) return Show(state.Cut!, true, $"site {set.Site} is promoted already");
             if (!parsed.GetValue(isStopped))
@@ -66,6 +81,7 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
             if (given.KnowsArbiter)
             {
                 using var city = given.ConnectPlain(TimeSpan.FromSeconds(2), patience: TimeSpan.Zero);
+                await RequirePairIfUpAsync(new(city, far), stop).ConfigureAwait(false);
                 await promotion.RequireStoppedAsync(city, stop).ConfigureAwait(false);
             }
 
@@ -102,19 +118,24 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
             var (screen, given, skipped) = (common.Screen(parsed), access(parsed), OwnershipCommands.SitesIn(parsed, without));
             using var far = OpenFar(parsed);
             using var city = given.ConnectPlain(common.Timeout(parsed));
+            if (await new ArbiterPair(city, far).RefuseAsync(stop).ConfigureAwait(false) is { } mismatch)
+                throw new ConflictException(mismatch);
             var back = new CityReturn(new(city, far), leaseSpan(parsed), screen.Line, TimeProvider.System);
             if (await back.LookAsync(stop).ConfigureAwait(false) is not { } state)
                 return Show(null, "the city has strong state already: nothing was changed");
-            StoreSet[] sites = [.. given.AllStores().Where(set => set.Site.Value != state.Authority.Site && !skipped.Contains(set.Site))];
+            var stores = await given.LookAsync(far, stop).ConfigureAwait(false);
+            StoreSet[] sites = [.. stores.All.Where(set => set.Site.Value != state.Authority.Site && !skipped.Contains(set.Site))];
             if (state.Authority.Fenced.Except([.. sites.Select(set => set.Site), .. skipped]).ToArray() is [var lacking, ..])
                 throw new UsageException(
                     $"the store of site {lacking} may have lost writes: add --store {lacking}=CONNECTION, or --without {lacking}.");
             if (sites.Length == 0)
                 throw new UsageException("name the store of at least one site of the city with --store SITE=CONNECTION.");
+            await back.RequireMembersAsync(sites.Select(set => set.Site), stop).ConfigureAwait(false);
             LostWritesFile.Summary? lost = null;
             if (state.Authority.Fenced.Count > 0)
             {
-                lost = await LostWritesFile.WriteAsync(parsed.GetValue(file)!, sites, far, state, stop).ConfigureAwait(false);
+                lost = await LostWritesFile.WriteAsync(parsed.GetValue(file)!, stores with { All = sites }, far, state, stop)
+                    .ConfigureAwait(false);
                 screen.Line($"{lost.Writes} writes to {lost.States} states were lost with the city: see {parsed.GetValue(file)}");
                 if (lost.UnknownGroups > 0) screen.Line($"no store of the city has {lost.UnknownGroups} groups, so their loss is unknown");
                 state = await back.UnfenceAsync(state, stop).ConfigureAwait(false);

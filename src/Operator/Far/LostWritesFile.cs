@@ -13,16 +13,28 @@ internal static class LostWritesFile
     /// <exception cref="UsageException">It exists, or cannot be written.</exception>
     /// <exception cref="ActiveActiveException">A store or the arbiter did not answer; no file is left.</exception>
     public static async Task<Summary> WriteAsync(
-        string path, IReadOnlyList<StoreSet> sites, IArbiter far, FarState promoted, CancellationToken cancellationToken)
+        string path, GivenStores sites, IArbiter far, FarState promoted, CancellationToken cancellationToken)
     {
-        if (Path.Exists(path)) throw new UsageException($"'{path}' (--lost-writes) exists: name a new file.");
+        var taken = new UsageException($"'{path}' (--lost-writes) exists: name a new file.");
         var stores = new Dictionary<SiteId, ShardedStrongStore>();
         try
         {
-            foreach (var site in sites) stores[site.Site] = await OpenAsync(site, far, promoted, cancellationToken).ConfigureAwait(false);
+            // An interrupted run may have left this very list.
+            if (Path.Exists(path) && File.ReadLines(path).FirstOrDefault()?.StartsWith("{\"grain\":", StringComparison.Ordinal) == false)
+                throw taken;
+            using var file = new WholeFile(path);
+            foreach (var site in sites.All)
+                stores[site.Site] = await OpenAsync(sites, site, far, promoted, cancellationToken).ConfigureAwait(false);
             var lost = new LostWrites(stores.ToDictionary(store => store.Key, IStrongStore (store) => store.Value), promoted);
-            var states = await WriteAsync($"{path}.partial", lost.ListAsync(cancellationToken)).ConfigureAwait(false);
-            File.Move($"{path}.partial", path);
+            var states = 0L;
+            await foreach (var state in lost.ListAsync(cancellationToken).ConfigureAwait(false))
+            {
+                Write(file.Stream, state);
+                states++;
+            }
+
+            if (!Path.Exists(path)) file.Finish(replaces: false);
+            else if (!file.IsThereAlready()) throw taken;
             return new(lost.Entries, states, lost.UnknownGroups);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -32,18 +44,19 @@ internal static class LostWritesFile
         finally
         {
             foreach (var store in stores.Values) await store.DisposeAsync().ConfigureAwait(false);
-            if (File.Exists($"{path}.partial")) File.Delete($"{path}.partial");
         }
     }
 
-    private static async Task<ShardedStrongStore> OpenAsync(StoreSet site, IArbiter far, FarState promoted, CancellationToken stop)
+    private static async Task<ShardedStrongStore> OpenAsync(
+        GivenStores given, StoreSet site, IArbiter far, FarState promoted, CancellationToken stop)
     {
         try
         {
+            await given.RequireAsync(site.Site.Value, stop).ConfigureAwait(false);
             return (await (site with { Needed = StoreDurability.PowerLoss }).ReadAsync(far, stop).ConfigureAwait(false))
                 .OpenStrong(promoted.Cut!.Groups.Count, far);
         }
-        catch (SiteUnavailableException error)
+        catch (ActiveActiveException error) when (error is SiteUnavailableException or StoreException { InnerException: not null })
         {
             throw new SiteUnavailableException(
                 $"the store of site {site.Site} does not answer. Start it, correct --store, or add --without {site.Site} if it does not "
@@ -63,7 +76,8 @@ internal static class LostWritesFile
             json.WriteNumber("group", state.Group.Value);
             json.WriteNumber("position", state.Place);
             json.WriteBoolean("certain", state.IsCertain);
-            using var document = TryParse(state.Value);
+            if (state.Transaction is { } transaction) json.WriteString("transaction", transaction);
+            using var document = CellContent.TryParse(state.Value);
             if (document is not null) json.WritePropertyName("value");
             if (document is not null) document.WriteTo(json);
             else if (state.Value.IsEmpty) json.WriteBoolean("deleted", true);
@@ -72,39 +86,6 @@ internal static class LostWritesFile
         }
 
         to.WriteByte((byte)'\n');
-    }
-
-    private static async Task<long> WriteAsync(string path, IAsyncEnumerable<LostState> states)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        await using var file = new FileStream(path, options);
-        var count = 0L;
-        await foreach (var state in states.ConfigureAwait(false))
-        {
-            Write(file, state);
-            count++;
-        }
-
-        file.Flush(flushToDisk: true);
-        return count;
-    }
-
-    private static JsonDocument? TryParse(ReadOnlyMemory<byte> value)
-    {
-        try
-        {
-            return JsonDocument.Parse(value.Span switch
-            {
-                [StateCodec.Format, _, _, ..] => value[StateCodec.HeaderBytes..],
-                [StorageForms.Format, StorageForms.OrleansJson, ..] => value[2..],
-                _ => value,
-            });
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
     }
 
     /// <param name="Writes">Log entries after the cut.</param>

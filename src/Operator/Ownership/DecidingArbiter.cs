@@ -29,11 +29,13 @@ internal sealed class DecidingArbiter(PatientArbiter arbiter) : IArbiter, IDispo
     private async Task<ArbiterRead> CheckedAsync(Func<Task<ArbiterRead>> read, CancellationToken cancellationToken)
     {
         if (_isChecked) return await read().ConfigureAwait(false);
-        var mark = await arbiter.ReadAsync([OwnershipKeys.Authority], cancellationToken).ConfigureAwait(false);
+        var mark = await arbiter.ReadAsync([OwnershipKeys.Authority, FarRecords.FirstPart], cancellationToken).ConfigureAwait(false);
         if (!mark.IsAvailable) return mark;
         if (Authority.In(mark.Entries[0]) is { IsAtReplacedArbiter: true } replaced)
             throw new ConflictException(
                 $"site {replaced.Site} was promoted: name its arbiter with --arbiter, or run 'operator far return'.");
+        if (mark.Entries[1].Exists && Authority.In(mark.Entries[0]).State == AuthorityState.City)
+            throw new ConflictException(Installations.FarAsCity);
         _isChecked = true;
         return await read().ConfigureAwait(false);
     }

@@ -3,6 +3,7 @@ using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
 using ActiveActive.Operator.Stores;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using ActiveActive.World;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -39,8 +40,8 @@ internal sealed class OwnershipAccess
     /// <summary>Prefix of all etcd keys.</summary>
     public string KeyPrefix { get; init; } = new EtcdArbiterOptions().KeyPrefix;
 
-    /// <summary>Constant for the life of the data.</summary>
-    public string ServiceId { get; init; } = "shop";
+    /// <summary>The service that the operator has named; null to take it from elsewhere.</summary>
+    public string? ServiceId { get; init; }
 
     /// <summary>The local world, used as the fallback.</summary>
     public required WorldLocator World { get; init; }
@@ -103,6 +104,25 @@ internal sealed class OwnershipAccess
         }
     }
 
+    /// <summary>The service that is meant.</summary>
+    /// <param name="recorded">That of the arbiter or of a backup; null if there is none.</param>
+    public string ServiceOr(string? recorded) => ServiceId ?? recorded
+        ?? (Environment("Silo__ServiceId") is { Length: > 0 } ofSilos ? ofSilos
+            : (Stores.Count == 0 || World.IsNamed ? World.TryReadWorld() : null) is { ServiceId.Length: > 0 } world ? world.ServiceId
+            : "shop");
+
+    /// <summary>Looks at whose the arbiter is, if there is one. Writes nothing.</summary>
+    /// <exception cref="ConflictException">It is another service's.</exception>
+    public async Task<GivenStores> LookAsync(IArbiter? arbiter, CancellationToken cancellationToken, string? ofBackup = null)
+    {
+        var stores = AllStores();
+        var view = arbiter is null ? null
+            : new InstallationView(await new OwnershipRegister(arbiter).ListAsync(cancellationToken).ConfigureAwait(false));
+        var service = ServiceOr(ofBackup ?? view?.Installation?.Service);
+        return view?.RefuseService(service) is { } refusal ? throw new ConflictException(refusal)
+            : new([.. stores.Select(set => set with { ServiceId = service })], view);
+    }
+
     /// <summary>The stores of all sites.</summary>
     /// <exception cref="UsageException">They cannot be found.</exception>
     public IReadOnlyList<StoreSet> AllStores()
@@ -116,8 +136,12 @@ internal sealed class OwnershipAccess
                 "there are no stores: name each site's with --store SITE=CONNECTION, or a local world with --world DIR.");
         if (given.DistinctBy(store => (store.Site, store.Number)).Count() < given.Length)
             throw new UsageException("--store names one store twice: a site's further stores are SITE/1=…, SITE/2=… and so on.");
+        if (given.GroupBy(store => store.Endpoint).FirstOrDefault(same => same.Count() > 1) is { } twice)
+            throw new UsageException(
+                $"--store gives {string.Join(" and ", twice.Select(s => StoreLabel.NameOf(s.Site, s.Number)))} the same address: "
+                + "each needs a store of its own.");
         return [.. given.GroupBy(
-            s => s.Site, (site, all) => new StoreSet(site, all.ToDictionary(s => s.Number, s => s.Endpoint), ServiceId))];
+            s => s.Site, (site, all) => new StoreSet(site, all.ToDictionary(s => s.Number, s => s.Endpoint), ServiceOr(null)))];
     }
 
     /// <summary>A connection string, or the one in <c>@FILE</c> or <c>$VARIABLE</c>.</summary>

@@ -11,8 +11,8 @@ public sealed class StoredGroupLogs : IGroupLogs, IAsyncDisposable
     private readonly StoreSet _stores;
     private readonly OpenStores<IStrongInspection> _open;
 
-    private StoredGroupLogs(StoreSet stores, CancellationToken cancellationToken) =>
-        (_stores, _open) = (stores, new(number => stores[number].InspectStrongAsync(mayFence: true, cancellationToken), store => store));
+    private StoredGroupLogs(StoreSet stores, bool mayFence, CancellationToken cancellationToken) =>
+        (_stores, _open) = (stores, new(number => stores[number].InspectStrongAsync(mayFence, cancellationToken), store => store));
 
     /// <inheritdoc/>
     public SiteId Site => _stores.Site;
@@ -28,10 +28,12 @@ public sealed class StoredGroupLogs : IGroupLogs, IAsyncDisposable
         ConnectAsync(new StoreSet(site, connection, serviceId), arbiter: null, cancellationToken);
 
     /// <summary>The same for a site that may have several.</summary>
-    internal static async Task<StoredGroupLogs> ConnectAsync(StoreSet stores, IArbiter? arbiter, CancellationToken cancellationToken)
+    internal static async Task<StoredGroupLogs> ConnectAsync(
+        StoreSet stores, IArbiter? arbiter, CancellationToken cancellationToken, bool mayFence = true)
     {
         stores = stores with { CallTimeout = TimeSpan.FromSeconds(10), Needed = StoreDurability.PowerLoss };
-        var logs = new StoredGroupLogs(await stores.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false), cancellationToken);
+        var logs = new StoredGroupLogs(
+            await stores.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false), mayFence, cancellationToken);
         await logs._open.OpenAsync(0).ConfigureAwait(false);
         return logs;
     }
@@ -105,8 +107,14 @@ internal sealed class SiteStores(IArbiter arbiter, IReadOnlyList<StoreSet> sites
 
     private Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>> PreparerOf(int site) => async (absent, stop) =>
     {
-        var store =
-            _stores[site] ??= (await sites[site].LayOutAsync(arbiter, groups, stop).ConfigureAwait(false)).OpenStrong(groups, arbiter);
+        if (_stores[site] is not { } store)
+        {
+            var laidOut = await sites[site].LayOutAsync(arbiter, groups, stop).ConfigureAwait(false);
+            await laidOut.LabelAsync(await arbiter.LabelAsync(laidOut.ServiceId, id: null, stop).ConfigureAwait(false), stop)
+                .ConfigureAwait(false);
+            store = _stores[site] = laidOut.OpenStrong(groups, arbiter);
+        }
+
         return await store.PrepareAsync(absent, stop).ConfigureAwait(false);
     };
 }

@@ -4,6 +4,7 @@ using ActiveActive.Client.World;
 using ActiveActive.Operator.Backup;
 using ActiveActive.Operator.Ownership;
 using ActiveActive.PostgreSql;
+using ActiveActive.Store;
 using Spectre.Console;
 
 namespace ActiveActive.Operator.Stores;
@@ -35,9 +36,10 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
                 throw new UsageException("give either --to STORE or --reopen.");
             if (parsed.GetValue(drops) && !parsed.GetValue(reopen)) throw new UsageException("--drop-later-writes needs --reopen.");
             var (screen, found) = (common.Screen(parsed), access(parsed));
-            var given = BackupCommands.SiteOf(parsed.GetValue(site), found.AllStores());
             var arbiter = found.Connect(common.Timeout(parsed));
             using var connected = arbiter as IDisposable;
+            var stores = await found.LookAsync(arbiter, stop).ConfigureAwait(false);
+            var given = await stores.RequireAsync(parsed.GetValue(site), stop, mayBeEmpty: true).ConfigureAwait(false);
             var (moving, old) = (given.Site, (await given.ReadAsync(arbiter: null, stop).ConfigureAwait(false)).RequireAtRest());
             var move = new StoreMove(moving, old[0], arbiter, lease(parsed), TimeProvider.System);
             if (parsed.GetValue(to) is not { } target)
@@ -47,7 +49,8 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
                 return ClientProgram.Ok;
             }
 
-            var next = new SiteStore(found.ConnectionIn(target), found.ServiceId) { Partitions = old.Partitions };
+            var next = new SiteStore(found.ConnectionIn(target), stores.ServiceId) { Partitions = old.Partitions };
+            await stores.RequireAsync(StoreLabel.NameOf(moving, 0), next, mayBeEmpty: true, stop).ConfigureAwait(false);
             var (records, damaged) = await BackupCommands.TellingAsync(
                 screen, () => move.Progress, move.RunAsync(next, stop)).ConfigureAwait(false);
             screen.Show(new { site = moving.Value, records, damaged }, console => console.Write(
@@ -71,7 +74,7 @@ internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, Owne
         {
             if (parsed.GetValue(from) is < 0 or > PostgresSchema.Version)
                 throw new UsageException($"--from takes a version from 1 to {PostgresSchema.Version}.");
-            var schema = new PostgresSchema(access(parsed).ServiceId);
+            var schema = new PostgresSchema(access(parsed).ServiceOr(null));
             var (screen, script) = (common.Screen(parsed), schema.ScriptFor(parsed.GetValue(user), parsed.GetValue(from)));
             screen.Show(new { schema = schema.Name, script }, console => console.Profile.Out.Writer.Write(script));
         });

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Ownership;
 using ActiveActive.Protocol.Arbiter;
@@ -20,16 +22,16 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
     /// <exception cref="ConflictException">It is not safe now; nothing was changed.</exception>
     public async Task<(long Records, IReadOnlyList<string> Damaged)> RunAsync(SiteStore to, CancellationToken cancellationToken)
     {
-        var old = await from.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
-        await using var session = old.Session;
-        var closed = (await old.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring;
+        var closed = (await from.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring;
         if (closed.Length > 0 ? !IsClosure(closed) : await from.IsEmptyAsync(null, cancellationToken).ConfigureAwait(false))
             throw new ConflictException($"the store of site {site} has nothing of this service to move: check --store and --service-id.");
-        if (closed.Length == 0) closed = NewClosure();
+        if (closed.Length == 0) closed = await NameMoveAsync(cancellationToken).ConfigureAwait(false);
         var restore = closed.Replace("from-", "to-", StringComparison.Ordinal);
         if (!await to.IsEmptyAsync(restore, cancellationToken).ConfigureAwait(false))
             throw new ConflictException(
                 "the new store is not empty. If this move has finished, start the silos on it; otherwise empty it.");
+        var old = await from.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
+        await using var session = old.Session;
         var (stopped, serving) = await RequireStoppedAsync(old, cancellationToken).ConfigureAwait(false);
         await RequireElsewhereAsync(serving, cancellationToken).ConfigureAwait(false);
         await old.SetRestoringAsync(closed, cancellationToken).ConfigureAwait(false);
@@ -60,10 +62,10 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
     /// <param name="cancellationToken">Gives up.</param>
     public async Task ReopenAsync(bool dropsLaterWrites, CancellationToken cancellationToken)
     {
+        if (!IsClosure((await from.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring))
+            throw new ConflictException($"no move has closed that store: name the one that site {site} moved away from with --store.");
         var old = await from.InspectReplicatedAsync(cancellationToken).ConfigureAwait(false);
         await using var session = old.Session;
-        if (!IsClosure((await old.ReadUseAsync(cancellationToken).ConfigureAwait(false)).Restoring))
-            throw new ConflictException($"no move has closed that store: name the one that site {site} moved away from with --store.");
         await RequireStoppedAsync(old, cancellationToken).ConfigureAwait(false);
         if (!dropsLaterWrites && await HasRunElsewhereAsync(cancellationToken).ConfigureAwait(false))
             throw new ConflictException(
@@ -75,6 +77,20 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
     private static bool IsClosure(string restoring) => restoring.StartsWith($"{Incarnations.Move}from-", StringComparison.Ordinal);
 
     private static string NewClosure() => $"{Incarnations.Move}from-{Guid.NewGuid():N}";
+
+    /// <summary>
+    /// The same for moves that begin at once, so that either can be finished. Another once a silo has run, since what an earlier move
+    /// has copied is out of date then.
+    /// </summary>
+    private async Task<string> NameMoveAsync(CancellationToken cancellationToken)
+    {
+        var signs = await from.ToRead.UseAsync(old => LookAsync(old, cancellationToken), cancellationToken).ConfigureAwait(false);
+        var sessions = signs.Sessions.Where(session => session.Key.StartsWith(OwnershipKeys.Session(site, ""), StringComparison.Ordinal))
+            .Select(session => $"{session.Key} {session.Revision.Value}").Order(StringComparer.Ordinal).ToArray();
+        var facts = $"{await from.ReadMarkAsync(cancellationToken).ConfigureAwait(false)} {signs.Writes} {string.Join(' ', sessions)}";
+        return sessions is [] ? NewClosure()
+            : $"{Incarnations.Move}from-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(facts)), 0, 16)}";
+    }
 
     private bool HasRun(Signs before, Signs now) => now.Writes != before.Writes || now.HasRenewed(site, before);
 

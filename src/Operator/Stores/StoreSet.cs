@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.Store;
 
@@ -67,6 +68,17 @@ internal sealed record StoreSet(SiteId Site, IReadOnlyDictionary<int, string> Co
         // A silo that was given only store 0 looks nowhere else.
         await this[0].UseAsync(data => LayoutNotes.WriteAsync(data, layout), cancellationToken).ConfigureAwait(false);
         return read with { Layout = layout };
+    }
+
+    /// <summary>Tells each of them whose it is.</summary>
+    public async Task LabelAsync(Installation? installation, CancellationToken cancellationToken)
+    {
+        foreach (var number in Connections.Keys)
+        {
+            var label = new StoreLabel(StoreLabel.NameOf(Site, number), installation?.Id);
+            await this[number].UseAsync(data => LayoutNotes.LabelAsync(data, label, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+        }
     }
 
     /// <summary>Connects on first use.</summary>

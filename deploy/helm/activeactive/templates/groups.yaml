@@ -41,7 +41,7 @@ spec:
             - --store={{ $id }}=$STORE_{{ $id }}
             {{- end }}
           env:
-            {{- include "activeactive.env" (list .Values.env .Values.silo.env .Values.groups.env $stores) | trim | nindent 12 }}
+            {{- include "activeactive.env" (list .Values.env .Values.silo.env (pick .Values.silo.settings "Silo__ServiceId") .Values.groups.env $stores) | trim | nindent 12 }}
           resources:
             requests: { cpu: 100m, memory: 128Mi }
             limits: { memory: 512Mi }

@@ -23,6 +23,9 @@ internal sealed class StoredGroup(string incarnation)
 
     public CellSet Current { get; private set; } = new();
 
+    /// <summary>How often a copy has replaced or changed <see cref="Current"/>.</summary>
+    public int Installs { get; private set; }
+
     public CellStanding Standing => new(incarnation, Log.Base, _lineage, _horizon)
     {
         IsFormatTwo = _isFormatTwo,
@@ -136,7 +139,7 @@ internal sealed class StoredGroup(string incarnation)
             (_lineage, _horizon) = (completion.Lineage, Math.Max(_horizon, completion.Horizon));
         }
 
-        (_received, _hasLostData) = (new(), false);
+        (_received, _hasLostData, Installs) = (new(), false, Installs + 1);
         DropCopy();
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace ActiveActive.Protocol.Ownership;
 
@@ -16,6 +17,10 @@ internal sealed record FarCut(string Incarnation, Epoch Epoch, string Nonce)
 
     /// <summary>It has every write that was acknowledged before this time, by the far site's clock.</summary>
     public DateTimeOffset At { get; init; }
+
+    /// <summary>Whether the cut is wherever the store's logs end, as after a return. <see cref="Groups"/> then only counts them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAtEnds { get; init; }
 
     /// <exception cref="JsonException">Malformed input.</exception>
     public static FarCut Decode(ReadOnlySpan<byte> bytes) =>

@@ -48,4 +48,7 @@ internal sealed class FarProgress
         var (place, asOf) = _kept ?? (found, since);
         return new(Math.Max(0, committed - place), committed > place ? now - asOf : TimeSpan.Zero, IsComplete: _kept is not null);
     }
+
+    /// <summary>The age of the far site's copy, written to since or not; at least the hold's, if it has not said.</summary>
+    public TimeSpan Lag(MonotonicTime since, MonotonicTime now) => now - (_kept?.AsOf ?? since);
 }

@@ -12,7 +12,7 @@ public static class OwnershipKeys
 
     private const string Sessions = Root + "session/";
     private const string Audits = Root + "audit/";
-    private const string Removals = Root + "removed/";
+    internal const string Removals = Root + "removed/";
 
     /// <summary>Prefix of all group keys; to be observed.</summary>
     public const string Groups = Root + "group/";
@@ -25,6 +25,15 @@ public static class OwnershipKeys
 
     /// <summary>Key of the <see cref="Ownership.Authority"/>.</summary>
     internal const string Authority = Root + "authority";
+
+    /// <summary>Key of the <see cref="Ownership.Installation"/>.</summary>
+    internal const string Installation = Root + "installation";
+
+    /// <summary>Has the epoch at which a restore creates the groups, so that every run of it takes the same.</summary>
+    internal const string Restored = Root + "restored";
+
+    /// <summary>Prefix of <see cref="StoreOf"/>.</summary>
+    internal const string Stores = Root + "store/";
 
     /// <summary>Prefix of <see cref="Follower"/>.</summary>
     internal const string Followers = Root + "follower/";
@@ -43,7 +52,7 @@ public static class OwnershipKeys
         $"{Audits}{group.Value.ToString("d4", CultureInfo.InvariantCulture)}/{epoch.Value.ToString(CultureInfo.InvariantCulture)}";
 
     /// <summary>Key of the record of a site's store.</summary>
-    public static string Store(SiteId site) => $"{Root}store/{site}";
+    public static string Store(SiteId site) => $"{Stores}{site}";
 
     /// <summary>The same for any of its stores.</summary>
     internal static string StoreOf(SiteId site, int store) => store == 0 ? Store(site) : $"{Store(site)}/{store}";

@@ -33,9 +33,11 @@ public sealed partial class SiloOwnership
     internal bool IsFormatTwoNoted => _view.IsFormatTwoNoted;
 
     /// <summary>Whether every silo that may be running agrees to format 2; null if that is so, but a site has no live one.</summary>
+    /// <remarks>A restored city waits for neither a far site nor a removed one (S29).</remarks>
     internal bool? AllTakeFormatTwo(MonotonicTime now) =>
         _view.Sessions.Any(s => !s.Record.TakesFormatTwo && (s.IsLive(now, _timings) || _view.MayReturn(s))) ? false
-        : _sites.All(site => _view.Sessions.Any(s => s.Site == site && s.IsLive(now, _timings))) ? true : null;
+        : _sites.Where(site => !IsFar(site) && _view.Sites?.Removed.Contains(site) != true)
+            .All(site => _view.Sessions.Any(s => s.Site == site && s.IsLive(now, _timings))) ? true : null;
 
     /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
     internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now) =>

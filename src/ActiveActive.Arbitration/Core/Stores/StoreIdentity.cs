@@ -42,6 +42,19 @@ public static class StoreIdentity
         return isSame || (kept.FlushesFirst && !run.IsPromoted) ? kept : another;
     }
 
+    /// <summary>What to remember of a record when another store takes its place. One that was never written to hides no other.</summary>
+    internal static StoreIdentityRecord? Replace(StoreIdentityRecord? recorded) =>
+        recorded is { Probe: null, Replaced: not null } or null or { IsSettled: false } ? recorded?.Replaced
+            : recorded with { Replaced = null, IsFormatTwo = false };
+
+    /// <summary>
+    /// The record of a replaced store, if this is that store in the same run; else null. It may go on as the incarnation that it was:
+    /// no group that still has it in its set has acknowledged a write without it.
+    /// </summary>
+    internal static StoreIdentityRecord? Returned(StoreIdentityRecord? recorded, string mark, StoreRun run) =>
+        recorded?.Replaced is { } old && (old.Incarnation, old.RunId, old.ReplicationId) == (mark, run.RunId, run.ReplicationId)
+            ? old : null;
+
     /// <summary>The same for a process with unknown history.</summary>
     /// <param name="recorded">The record at the arbiter; null before the first.</param>
     /// <param name="mark">The incarnation marked in the store; empty if there is none.</param>
@@ -76,6 +89,10 @@ public sealed record StoreIdentityRecord(
     /// <summary>A recent write that the store acknowledged. Null if none was recorded, or older code has rewritten the record.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal AcknowledgedProbe? Probe { get; set; }
+
+    /// <summary>The store that one without its mark has replaced, perhaps only through a wrong address; else null.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal StoreIdentityRecord? Replaced { get; set; }
 
     /// <summary>Whether it is written so that releases with format 1 cannot read it. Their silos then fail to start.</summary>
     internal bool IsFormatTwo { get; init; }

@@ -7,6 +7,9 @@ namespace ActiveActive.Arbitration;
 /// <remarks>Every method may throw <see cref="ActiveActiveException"/>.</remarks>
 internal sealed class FarRecords(IArbiter far)
 {
+    /// <summary>Only a far site's arbiter has this key.</summary>
+    public const string FirstPart = CutPrefix + "00";
+
     private const string CutPrefix = "far/cut/";
 
     public async Task<FarState> ReadAsync(CancellationToken cancellationToken)

@@ -29,6 +29,9 @@ internal sealed class CityFeed(FarSiteOptions options, IServiceProvider services
     public Task<FeedAnswer> AskAsync(FeedRequest request)
     {
         var holders = HoldersOf(request).GroupBy(holder => holder.Site).ToArray();
+        if (Engine.Site == Engine.Options.FarSite && holders.Any(site => !Engine.Stores.IsConnected(site.Key))
+            && Engine.Options.Sites.FirstOrDefault(Engine.Stores.IsConnected) is { IsNone: false } way)
+            return CallAsync(way, request, request.Kind == FeedKind.Cut ? Name : FeedRelay.Name);
         if (request.Kind != FeedKind.Cut)
             return AllAsync(holders.Select(site => site.Key == Engine.Site ? AskOwnAsync(request) : CallAsync(site.Key, request)));
         return holders.MaxBy(site => site.Count()) is { } busiest ? CallAsync(busiest.Key, request)
@@ -36,7 +39,10 @@ internal sealed class CityFeed(FarSiteOptions options, IServiceProvider services
     }
 
     /// <inheritdoc/>
-    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
+    public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
+        AnswerAsync(request, response, AskOwnAsync);
+
+    public async ValueTask AnswerAsync(SiteLinkRequest request, IBufferWriter<byte> response, Func<FeedRequest, Task<FeedAnswer>> ask)
     {
         FeedRequest asked;
         try
@@ -49,7 +55,7 @@ internal sealed class CityFeed(FarSiteOptions options, IServiceProvider services
         }
 
         var answer = asked.Kind == FeedKind.Cut
-            ? CityCut.TakeAsync(this, asked, BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)))) : AskOwnAsync(asked);
+            ? CityCut.TakeAsync(this, asked, BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)))) : ask(asked);
         response.Write(StoreCodec.EncodeFed(await answer.ConfigureAwait(false)));
     }
 
@@ -60,9 +66,9 @@ internal sealed class CityFeed(FarSiteOptions options, IServiceProvider services
         (request.Wants.Count > 0 ? request.Wants.Select(want => want.Group.Value) : Enumerable.Range(0, Engine.Options.Groups))
         .Select(group => Engine.Locator.Locate(new(group)).Holder).OfType<SiloIncarnation>();
 
-    private async Task<FeedAnswer> CallAsync(SiteId site, FeedRequest request) => StoreCodec.DecodeFed(
+    private async Task<FeedAnswer> CallAsync(SiteId site, FeedRequest request, string handler = Name) => StoreCodec.DecodeFed(
         await services.GetRequiredService<ISiteLink>().GetPeer(site)
-            .CallAsync(Name, StoreCodec.EncodeFeed(request), 2 * Patience, CancellationToken.None).ConfigureAwait(false));
+            .CallAsync(handler, StoreCodec.EncodeFeed(request), 2 * Patience, CancellationToken.None).ConfigureAwait(false));
 
     private Task<FeedAnswer> AskOwnAsync(FeedRequest request) => AllAsync(
         HoldersOf(request).Where(holder => holder.Site == Engine.Site).Select(holder => holder.Silo).Distinct()
@@ -107,4 +113,13 @@ internal sealed class FeedService(GrainId id, Silo silo, ILoggerFactory loggers,
 internal sealed class FeedServiceClient(IServiceProvider services) : GrainServiceClient<IFeedService>(services)
 {
     public IFeedService At(SiloAddress silo) => GetGrainService(silo);
+}
+
+/// <summary>Takes a request of the far site on to the holders of all sites, since its own line to one of them is down.</summary>
+internal sealed class FeedRelay(CityFeed feed) : ISiteLinkHandler
+{
+    public const string Name = "strong.feed-relay";
+
+    public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
+        feed.AnswerAsync(request, response, feed.AskAsync);
 }

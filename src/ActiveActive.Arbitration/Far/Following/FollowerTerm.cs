@@ -57,11 +57,20 @@ internal sealed class FollowerTerm
         if (state.Authority.State != AuthorityState.City) throw new ConflictException($"site {parts.Site} was promoted.");
         var listing = (await parts.Arbiters.City.ListAsync(OwnershipKeys.Root, cancellationToken).ConfigureAwait(false)).RequireEntries();
         var highest = RequireFollowable(parts, listing);
+        if (await parts.Arbiters.RefuseAsync(cancellationToken).ConfigureAwait(false) is { } mismatch)
+            throw new ConflictException(mismatch);
+        // A far arbiter that is new must count on from the city's, or nobody would take its promotion for the later word.
+        if (new SiteChanges(listing).Authority is { State: AuthorityState.City } ofCity && ofCity.Generation > state.Authority.Generation)
+            state = await new FarRecords(parts.Arbiters.Far).WriteAsync(state, ofCity with { IsCopy = false }, cancellationToken)
+                .ConfigureAwait(false);
         var life = await parts.Store.ProbeAsync(parts.Silo, cancellationToken).ConfigureAwait(false);
         await MarkAsync(parts, listing, life, cancellationToken).ConfigureAwait(false);
         // Before the first cut: a promotion needs the store's identity.
         await ArbiterMirror.CopyAsync(parts.Arbiters.City, parts.Arbiters.Far, state.AuthorityAt, withGroups: true, cancellationToken)
             .ConfigureAwait(false);
+        if (state.Cut is { IsAtEnds: true } left && left.Incarnation == life)
+            state = await EndsOfLogs.CutAsync(parts.Arbiters.Far, parts.Store, state, cancellationToken).ConfigureAwait(false);
+
         // A leap, since the far arbiter may have forgotten earlier followers.
         var cut = new FarCut(life, new(Math.Max(highest.Value, state.Cut?.Epoch.Value ?? 0) + OwnershipRepair.Leap), nonce);
         if (state.Cut is { } before && before.Incarnation == life && before.Groups.Count == parts.Groups

@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
 
 namespace ActiveActive.Arbitration;
 
@@ -28,8 +29,12 @@ internal sealed class FarPromotion(IArbiter far, SiteId site, TimeSpan leaseSpan
     public async Task<FarState> LookAsync(CancellationToken cancellationToken)
     {
         var state = await _records.ReadAsync(cancellationToken).ConfigureAwait(false);
-        if (state.Authority.State == AuthorityState.Returning)
-            throw new ConflictException("the city is getting strong state back: finish that with 'operator far return'.");
+        var view = await far.ViewAsync(cancellationToken).ConfigureAwait(false);
+        if (state.Cut is { } cut && view.MarkOf(StoreLabel.NameOf(site, 0)) != cut.Incarnation && view.NameOf(cut.Incarnation) is { } other)
+            throw new ConflictException($"site {site} is not the far site: that is {other.Split('/')[0]}. Nothing was changed.");
+        if (state.Authority.State == AuthorityState.Returning && !CityReturn.HasEverything(site, view.Listing))
+            throw new ConflictException(
+                $"the city is getting strong state back, and site {site} lacks some of it: finish that with 'operator far return'.");
         return state.Cut is { Groups.Count: > 0 } ? state : throw new ConflictException(
             "this arbiter knows no consistent copy of strong state: the far site was never filled, or this is not its arbiter. "
             + "Wait for the city, or restore a backup.");
@@ -89,7 +94,7 @@ internal sealed class FarPromotion(IArbiter far, SiteId site, TimeSpan leaseSpan
             await Task.Delay(left, time, cancellationToken).ConfigureAwait(false);
         }
 
-        var promoted = state.Authority.Next(AuthorityState.Far) with { Fenced = [.. listed.Sites!.Known.Where(s => s != site).Order()] };
+        var promoted = state.Authority.Next(AuthorityState.Far) with { Fenced = [.. listed.Sites!.Members.Where(s => s != site)] };
         await _records.WriteAsync(state, promoted, cancellationToken).ConfigureAwait(false);
         return cut;
     }
@@ -104,7 +109,7 @@ internal sealed class FarPromotion(IArbiter far, SiteId site, TimeSpan leaseSpan
         for (var attempt = 1; ; attempt++)
         {
             var state = await LookAsync(cancellationToken).ConfigureAwait(false);
-            if (state.Authority.State != AuthorityState.City) return state;
+            if (state.Authority.State is AuthorityState.Promoting or AuthorityState.Far) return state;
             if (await store.ProbeAsync(Nonce, cancellationToken).ConfigureAwait(false) != state.Cut!.Incarnation) throw Lost();
             var begun = state.Authority.Next(AuthorityState.Promoting) with
             {
@@ -115,9 +120,11 @@ internal sealed class FarPromotion(IArbiter far, SiteId site, TimeSpan leaseSpan
             };
             try
             {
+                if (state.Cut.IsAtEnds || state.Authority.State == AuthorityState.Returning)
+                    state = await EndsOfLogs.CutAsync(far, store, state, cancellationToken).ConfigureAwait(false);
                 return await _records.WriteAsync(state, begun, cancellationToken).ConfigureAwait(false);
             }
-            catch (ConflictException) when (attempt < Attempts)
+            catch (ActiveActiveException error) when (error is ConflictException or FarStoreRefusedException && attempt < Attempts)
             {
                 // The follower has recorded another cut.
             }

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Transactions;
 
 namespace ActiveActive.Arbitration;
 
@@ -10,6 +12,8 @@ namespace ActiveActive.Arbitration;
 /// <param name="promoted">The far arbiter's records.</param>
 internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> stores, FarState promoted)
 {
+    private readonly Dictionary<GroupId, (Fenced Log, long Cut)> _groups = [];
+
     /// <summary>How many entries the listed states stand for.</summary>
     public long Entries { get; private set; }
 
@@ -18,6 +22,44 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
 
     /// <exception cref="ActiveActiveException">A store did not answer, or is being refilled.</exception>
     public async IAsyncEnumerable<LostState> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (prepared, commits) = (new List<LostState>(), new Dictionary<Guid, (UnfinishedCommit Commit, bool IsCertain)>());
+        await foreach (var state in ListChangedAsync(cancellationToken).ConfigureAwait(false))
+        {
+            foreach (var commit in CommitsIn(state)) commits[commit.Attempt] = (commit, state.IsCertain);
+            if (state.Transaction is null) yield return state;
+            else prepared.Add(state);
+        }
+
+        // A transaction commits at its coordinator alone, so its states need not have changed since the cut.
+        foreach (var address in commits.Values.SelectMany(each => each.Commit.States).Distinct())
+            if (await FindUnchangedAsync(address).ConfigureAwait(false) is { Transaction: { } attempt } state
+                && commits.ContainsKey(attempt))
+                prepared.Add(state);
+        foreach (var state in prepared)
+            yield return state with { IsCertain = commits.GetValueOrDefault(state.Transaction!.Value).IsCertain };
+    }
+
+    private static UnfinishedCommit[] CommitsIn(LostState state)
+    {
+        using var ledger = CellContent.KindOf(StoredCell.None(state.Cell)) == StrongKinds.Transactions
+            ? CellContent.TryParse(state.Value) : null;
+        return [.. ledger?.Deserialize<TransactionLedger>(JsonSerializerOptions.Web)?.Unfinished ?? []];
+    }
+
+    private async Task<LostState?> FindUnchangedAsync(StateAddress address)
+    {
+        var grain = GrainId.Create(address.Type, address.Key);
+        var (group, name) = (StrongGroups.Of(grain, promoted.Cut!.Groups.Count), StateRecord.CellOf(grain, address.State));
+        if (!_groups.TryGetValue(group, out var found)) return null;
+        var cell = await found.Log.Store.ReadAsync(group, name).ConfigureAwait(false);
+        foreach (var entry in found.Log.Log.Entries)
+            if (CommitBody.Decode(entry.Body) is var body && body.Cell == name)
+                cell = cell.After(entry.Sequence, body);
+        return cell.Place <= found.Cut ? Describe(group, cell, isCommitted: true) : null;
+    }
+
+    private async IAsyncEnumerable<LostState> ListChangedAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var (number, cut) in promoted.Cut!.Groups.Index())
         {
@@ -42,7 +84,10 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
         var stored = cell.Whole().State;
         var prepared = PreparedState.TryDecode(stored);
         var value = Envelope.Open(prepared?.After ?? stored).State;
-        return new(group, cell.Name, cell.Place, StorageForms.HasState(value.Span) ? value : default, isCommitted && prepared is null);
+        return new(group, cell.Name, cell.Place, StorageForms.HasState(value.Span) ? CellContent.Readable(value) : default, isCommitted)
+        {
+            Transaction = prepared?.Attempt,
+        };
     }
 
     private async IAsyncEnumerable<LostState> ListAsync(GroupId group, CutGroup cut, Fenced found, long committed)
@@ -54,6 +99,7 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
                 all.With(entry.Body.Term ?? "", entry.Sequence));
         // After a forced takeover the city may have another history. Any state may differ then.
         var after = cut.Place == 0 || lineage.TermAt(cut.Place) == cut.Term ? cut.Place : 0;
+        _groups[group] = (found, after);
         Entries += Math.Max(0, log.Last - after);
         var inLog = tail.Where(entry => entry.Sequence > after).Select(entry => entry.Body.Cell).ToHashSet(StringComparer.Ordinal);
         for (var place = after; place < log.Base;)
@@ -99,4 +145,8 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
 /// <param name="Place">The position of its last change.</param>
 /// <param name="Value">As the city had it last; empty if it was deleted.</param>
 /// <param name="IsCertain">False if that change may not have been committed, or belongs to a transaction that may have aborted.</param>
-internal sealed record LostState(GroupId Group, string Cell, long Place, ReadOnlyMemory<byte> Value, bool IsCertain);
+internal sealed record LostState(GroupId Group, string Cell, long Place, ReadOnlyMemory<byte> Value, bool IsCertain)
+{
+    /// <summary>The attempt that has prepared the value, if the state has not been written since; else null.</summary>
+    public Guid? Transaction { get; init; }
+}

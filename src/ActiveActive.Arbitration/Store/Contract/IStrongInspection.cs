@@ -17,6 +17,10 @@ public interface IStrongInspection : IAsyncDisposable
     /// <summary>Whether the store was ever marked or probed.</summary>
     Task<bool> IsUsedAsync(CancellationToken cancellationToken);
 
+    /// <summary>The incarnation that the store is marked with; empty for none.</summary>
+    async Task<string> ReadMarkAsync(CancellationToken cancellationToken) =>
+        (await ReadLogsAsync(0, [StrongBackup.NoEntries], bytes: 0, cancellationToken).ConfigureAwait(false))[0]?.Life ?? "";
+
     /// <summary>Reads the logs of consecutive groups as of one moment; null for one that is not there.</summary>
     /// <param name="first">The first group.</param>
     /// <param name="known">For each, the position after which its entries are wanted.</param>

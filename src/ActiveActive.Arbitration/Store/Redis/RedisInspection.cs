@@ -15,6 +15,9 @@ internal sealed class RedisInspection(ScriptedStore store, StrongKeys keys) : IS
     public async Task<bool> IsUsedAsync(CancellationToken cancellationToken) =>
         await store.CountFieldsAsync(keys.Store, cancellationToken).ConfigureAwait(false) > 0;
 
+    public async Task<string> ReadMarkAsync(CancellationToken cancellationToken) =>
+        (await store.ReadAsync(keys.Store, ["i"], cancellationToken).ConfigureAwait(false))[0].ToString();
+
     public async Task<LogLook?[]> ReadLogsAsync(int first, long[] known, int bytes, CancellationToken cancellationToken)
     {
         RedisKey[] logs = [.. Enumerable.Range(first, known.Length).Select(group => keys.Log(new(group)))];

@@ -26,8 +26,10 @@ public sealed class RedisStrongStore : IStrongStore, ICellStore, IAsyncDisposabl
         {
             ConnectionString = options.ConnectionString, Password = options.Password, CurrentPassword = options.CurrentPassword,
             CallTimeout = options.CallTimeout, Needed = options.Needed, Declared = options.Declared, Standings = options.Standings,
+            Claim = options.Claim,
         };
-        Inner = new(new RedisStrongProvider(options.ScriptsSpanGroups), connection, serviceId, new(arbiter, site, groups, mint), logger);
+        var admission = new StrongStoreAdmission(arbiter, site, groups, mint) { Claim = options.Claim };
+        Inner = new(new RedisStrongProvider(options.ScriptsSpanGroups), connection, serviceId, admission, logger);
     }
 
     internal DurableStrongStore Inner { get; }
@@ -117,4 +119,6 @@ public sealed class RedisStrongStoreOptions
 
     /// <summary>Where to report whether the store accepts writes; null for tools.</summary>
     internal StoreStandings? Standings { get; set; }
+
+    internal StoreClaim? Claim { get; set; }
 }

@@ -21,6 +21,7 @@ internal sealed class AdminAccess(OperatorSettings operators, OperationsKey admi
             "/admin/traffic" or "/admin/traffic/shift" or "/admin/sites/{site}/drain" or "/admin/sites/{site}/undrain"
                 or "/admin/failover" or "/admin/failover/approve" or "/admin/failover/to" or "/admin/failover/back"
                 or "/admin/ownership/move" or "/admin/conflicts/replay" or "/admin/replication/repair" or "/admin/outbox/replay"
+                or "/admin/ownership/repair"
                 or "/admin/replication/parked/replay" or "/admin/replication/sites/register" => OperatorRole.Operate,
             // The on-call operator can end a fault somebody else started.
             "/admin/drills" or "/admin/faults/{id}" when HttpMethods.IsDelete(context.Request.Method) => OperatorRole.Operate,

@@ -15,6 +15,7 @@ internal static class OwnershipEndpoints
             OwnershipSites sites, CancellationToken aborted) => Results.Json(
                 await sites.ReadAsync(aborted), OwnershipJson.Default.OwnershipDocument));
         admin.MapPost("/ownership/move", MoveAsync);
+        admin.MapCopies();
     }
 
     private static async Task<IResult> MoveAsync(HttpContext context, KnownSites known, OwnershipSites sites, AuditTrail audit)

@@ -61,10 +61,12 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         OwnershipSnapshot[] told = [.. answers.Select(a => a.Snapshot).OfType<OwnershipSnapshot>()];
         var role = FarSiteIn(told);
         var following = role is { IsPromoted: false } ? AskFollowerAsync(role.Site) : null;
+        var replicated = role is { IsPromoted: false } ? AskWatermarksAsync(role.Site) : Task.FromResult<long?>(null);
         var groups = await Task.WhenAll(Newest(told).Select(DescribeAsync));
         return new OwnershipDocument(at, [.. groups.Select(g => g.Entry)], [.. answers.Select(a => a.Unknown).OfType<string>()])
         {
-            Far = role is null ? null : Report(role, following is null ? null : await following, [.. groups.Select(g => g.Loss)]),
+            Far = role is null ? null : Report(role, following is null ? null : await following, [.. groups.Select(g => g.Loss)])
+                with { ReplicatedMs = await replicated },
         };
     }
 
@@ -80,6 +82,21 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
             LostMs = (long)losses.Select(loss => loss?.Age.TotalMilliseconds ?? 0).DefaultIfEmpty().Max(),
             IsComplete = losses.Length > 0 && losses.All(loss => loss is { IsComplete: true }),
         };
+
+    private async Task<long?> AskWatermarksAsync(SiteId far)
+    {
+        try
+        {
+            var marks = await Task.WhenAll(sites.All.Where(site => site != far)
+                .Select(site => Watermarks.AskAsync(clusters.GetCluster(site), [.. sites.All.Except([site])]))).WaitAsync(Patience, time);
+            var ages = marks.Select(ofSite => ofSite.FirstOrDefault(mark => mark.Site == far).Time?.Age).ToArray();
+            return ages.Contains(null) ? null : (long?)ages.Max()?.TotalMilliseconds;
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
 
     private async Task<FarStanding> AskFollowerAsync(SiteId site)
     {
@@ -116,9 +133,13 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
     /// <summary>
     /// Calls a group's holder. If it has since changed within the site, the silo asked instead says so, and the grain moves there.
     /// </summary>
-    private async Task<GroupOwnership> AtHolderAsync(GroupOwnership record, Func<IStrongGroupGrain, Task<GroupOwnership>> call)
+    private Task<GroupOwnership> AtHolderAsync(GroupOwnership record, Func<IStrongGroupGrain, Task<GroupOwnership>> call) =>
+        AtHolderAsync<IStrongGroupGrain, GroupOwnership>(record, call);
+
+    public async Task<T> AtHolderAsync<TGrain, T>(GroupOwnership record, Func<TGrain, Task<T>> call)
+        where TGrain : IGrainWithIntegerKey
     {
-        var holder = clusters.GetCluster(record.OwnerSite).GetGrain<IStrongGroupGrain>(record.Group.Value);
+        var holder = clusters.GetCluster(record.OwnerSite).GetGrain<TGrain>(record.Group.Value);
         for (var redirects = 0; ; redirects++)
         {
             try

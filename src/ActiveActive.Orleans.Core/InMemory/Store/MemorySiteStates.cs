@@ -1,9 +1,10 @@
+using System.Text;
 using ActiveActive.Store;
 
 namespace ActiveActive.Silo.InMemory;
 
 /// <inheritdoc cref="ISiteStates"/>
-internal sealed class MemorySiteStates(MemorySession store) : ISiteStates
+internal sealed class MemorySiteStates(MemorySession store) : ISiteStates, ISiteRecords
 {
     public string Address => MemoryStore.ConnectionString;
 
@@ -32,6 +33,23 @@ internal sealed class MemorySiteStates(MemorySession store) : ISiteStates
         store.WriteAsync(data => data.Notes[(key, part)] = value.ToArray());
 
     public Task DeleteNoteAsync(string key) => store.WriteAsync(data => data.Notes.RemoveAll(note => note.Key.Key == key));
+
+    public async Task SaveAsync(IRecordWriter backup, CancellationToken cancellationToken)
+    {
+        foreach (var (name, state) in await store.ReadAsync(data => data.SiteStates.ToArray(), cancellationToken).ConfigureAwait(false))
+        {
+            BackupField[] fields = [new("etag", Encoding.UTF8.GetBytes(state.ETag)), new("data", state.Data)];
+            await backup.WriteAsync(new(BackupPart.Site, 0, name, fields), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public Task RestoreAsync(BackupRecord record) => store.WriteAsync(data => data.SiteStates[record.Name] =
+        new(Encoding.UTF8.GetString((record.Find("etag") ?? default).Span), (record.Find("data") ?? default).ToArray()));
+
+    public Task<List<(string Key, string Part, byte[] Value)>> ReadCheckpointsAsync() => store.ReadAsync(data =>
+        data.Notes.Where(note => note.Key.Part.Length > 0).Select(note => (note.Key.Key, note.Key.Part, note.Value)).ToList());
+
+    public Task WriteCheckpointAsync(string key, string part, byte[] value) => WriteNoteAsync(key, part, value);
 
     public ValueTask DisposeAsync() => store.DisposeAsync();
 }

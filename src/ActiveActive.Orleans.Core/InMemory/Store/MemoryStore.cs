@@ -77,7 +77,7 @@ internal sealed class MemoryStore : IStoreProvider, IStrongStoreProvider, IRepli
 
     public Task<IStrongInspection> InspectAsync(
         ScriptedStoreOptions options, string serviceId, bool mayFence, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("the operator's commands need a store outside the process: use Redis or PostgreSQL.");
+        Task.FromResult<IStrongInspection>(new MemoryInspection(new(this, serviceId, admission: null)));
 
     public async Task<IReplicatedData> ConnectAsync(
         ReplicatedStoreOptions options, Incarnations? incarnations, TimeProvider time, ILogger logger, CancellationToken cancellationToken)

@@ -14,6 +14,9 @@ namespace ActiveActive.Silo.Views;
 /// </summary>
 internal sealed class ViewJson(StateCodec states)
 {
+    /// <summary>Orleans' serializers store states of any depth, and cycles. JSON is written up to 64 deep.</summary>
+    private const int MaxDepth = 62;
+
     private const string Time = "yyyy-MM-ddTHH:mm:ss.fffffff";
 
     private static readonly Type[] Times =
@@ -76,7 +79,7 @@ internal sealed class ViewJson(StateCodec states)
     public JsonNode? Render(object? value, Type type, int depth = 0) => value is null ? null : FormOf(type) switch
     {
         JsonForm.Scalar => Scalar(value),
-        _ when depth > StateCodec.MaxDepth => throw new FormatException($"it is nested more than {StateCodec.MaxDepth} deep."),
+        _ when depth > MaxDepth => throw new FormatException($"it is nested more than {MaxDepth} deep."),
         JsonForm.Object => new JsonObject(MembersOf(type).UnionBy(MembersOf(value.GetType()), member => member.Name)
             .Select(member => KeyValuePair.Create(member.Name, Render(member.Get!(value), member.PropertyType, depth + 1)))),
         JsonForm.Array => new JsonArray(

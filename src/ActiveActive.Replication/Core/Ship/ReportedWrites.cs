@@ -17,11 +17,11 @@ internal sealed class ReportedWrites
         if (_waiting.Remove(grain, out var at)) _underWay[grain] = at;
     }
 
-    /// <summary>The time of the oldest write not yet in the hub. A sweep may find it before its report arrives.</summary>
-    public long SinceOf(string grain, GrainRecord record, long now)
+    /// <summary>The time of the oldest write not yet in the hub. One without a report came after the sweep before this one.</summary>
+    public long SinceOf(string grain, GrainRecord record, long lastSweep)
     {
         if (record.Shipped <= record.From) return record.Since;
-        if (_underWay.GetValueOrDefault(grain) <= record.Since) _underWay[grain] = now;
+        if (_underWay.GetValueOrDefault(grain) <= record.Since) _underWay[grain] = Math.Max(record.Since, lastSweep);
         return _underWay[grain];
     }
 

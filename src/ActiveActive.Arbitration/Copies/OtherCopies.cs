@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Logging;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>Finds a state that the holder's own store has lost in another store of the in-sync set (S28). Thread-safe.</summary>
+internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger)
+{
+    /// <summary>Each question pays for so many pages of names. So a group without new grains reads none.</summary>
+    private const int PagesPerQuestion = 8;
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestQuestion = TimeSpan.FromSeconds(3);
+
+    /// <summary>New grains must not each wait for a store that does not answer.</summary>
+    private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(10);
+
+    private readonly Window _questions = new(64, 0, "a read of another site's store");
+    private readonly ConcurrentDictionary<SiteId, MonotonicTime> _silentAt = new();
+    private readonly ConcurrentDictionary<HeldGroup, bool> _learning = new();
+
+    /// <returns>The cell, at least as the own store should have it; null if no store that answers has one.</returns>
+    public async ValueTask<StoredCell?> FindAsync(HeldGroup held, string name)
+    {
+        if (WhoMayHave(held, name) is []) return null;
+        await _questions.EnterAsync(0, engine.Waiting).ConfigureAwait(false);
+        using var room = new StoreWindows.Room(0, _questions);
+        foreach (var member in WhoMayHave(held, name))
+        {
+            try
+            {
+                LearnAsync(held, member).Ignore();
+                engine.Metrics.AskedOtherStore();
+                if (await ReadAsync(held, member, name).ConfigureAwait(false) is { State.IsEmpty: false } found) return found;
+            }
+            catch (ActiveActiveException error)
+            {
+                if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
+                if (!IsSilent(member.Site)) LogSilent(logger, member.Site, error.Message);
+                _silentAt[member.Site] = engine.Now;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Reads a cell from any store of the set, so that the hold's tail continues it.</summary>
+    /// <exception cref="ActiveActiveException">It has not said in time.</exception>
+    public async Task<StoredCell> ReadAsync(HeldGroup held, InSyncMember member, string name)
+    {
+        CopyRead read;
+        lock (engine.Gate) read = new(held.Group, held.Source, held.TailStart) { Names = [name] };
+        for (var began = engine.Now; engine.Now - began < LongestQuestion && !held.IsClosed;)
+        {
+            if (await engine.Stores.ReadAsync(member, read, LongestQuestion).ConfigureAwait(false) is { } answer
+                && answer.Source.Base >= read.Least)
+                return answer.Cells[0];
+            await Task.Delay(RetryPause, engine.Clock).ConfigureAwait(false);
+        }
+
+        throw new SiteUnavailableException($"the store of site {member.Site} is behind in group {held.Group}.");
+    }
+
+    private bool IsSilent(SiteId site) => _silentAt.TryGetValue(site, out var at) && engine.Now - at < SilentFor;
+
+    private InSyncMember[] WhoMayHave(HeldGroup held, string name)
+    {
+        lock (engine.Gate)
+            if (!engine.Format.IsTwo || !held.Names.MayExist(name))
+                return [];
+        return [.. held.Holder.Required.Where(member => engine.Stores.IsConnected(member.Site) && !IsSilent(member.Site))];
+    }
+
+    private async Task LearnAsync(HeldGroup held, InSyncMember member)
+    {
+        if (!_learning.TryAdd(held, true)) return;
+        try
+        {
+            for (var pages = 0; pages < PagesPerQuestion; pages++)
+            {
+                CopyRead? read;
+                lock (engine.Gate)
+                    read = held.Names.WantsMore
+                        ? new(held.Group, held.Source, held.TailStart) { After = held.Names.Learned, OnlyNames = true } : null;
+                if (read is null || await engine.Stores.ReadAsync(member, read, LongestQuestion).ConfigureAwait(false) is not { } page)
+                    return;
+                lock (engine.Gate) held.Names.OnPage(read.After, page.UpTo, page.Cells.Select(cell => cell.Name));
+                if (page.IsLast) return;
+            }
+        }
+        finally
+        {
+            _learning.TryRemove(held, out _);
+        }
+    }
+
+    [LoggerMessage(
+        60, LogLevel.Information, "states that the own store lacks count as new while that of site {Site} does not say: {Reason}")]
+    private static partial void LogSilent(ILogger logger, SiteId site, string reason);
+}

@@ -1,0 +1,46 @@
+using System.Text.Json;
+using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.Replication;
+using ActiveActive.Store;
+
+namespace ActiveActive.Operator.Backup;
+
+/// <summary>What an installation knows about its data, on its way into a backup and out of it (O8).</summary>
+internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Removed, IReadOnlyList<SiteId> Far)
+{
+    public static async Task<BackupNotes> ReadAsync(INoteTables store, IArbiter? arbiter, CancellationToken cancellationToken)
+    {
+        var kinds = StateKinds.NotesAmong(await store.ReadAsync(Register.Classes, cancellationToken).ConfigureAwait(false));
+        if (arbiter is null)
+        {
+            var sites =
+                (await store.ReadAsync(Register.Sites, cancellationToken).ConfigureAwait(false)).Values.Select(ReplicatedStore.ReadSite);
+            return new(kinds, [.. sites.Where(site => !site.IsRegistered).Select(site => site.Site)], []);
+        }
+
+        var agreed =
+            await new DataNotes(arbiter).ExchangeKindsAsync(new Dictionary<string, string>(), cancellationToken).ConfigureAwait(false);
+        foreach (var (name, value) in agreed) kinds.TryAdd(name, value);
+        var listing = (await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing;
+        return new(kinds, [.. ListedSites.RemovedIn(listing)], new SiteChanges(listing).Followers);
+    }
+
+    /// <summary>A site whose store takes part in the restore is not removed.</summary>
+    public static async Task RestoreAsync(
+        BackupHeader backup, IEnumerable<SiteId> sites, INoteTables store, IArbiter? arbiter, CancellationToken cancellationToken)
+    {
+        foreach (var (name, value) in backup.Kinds ?? [])
+            await store.RegisterAsync(Register.Classes, name, value, isNew: true, cancellationToken).ConfigureAwait(false);
+        if (arbiter is not null)
+            await new DataNotes(arbiter).ExchangeKindsAsync(backup.Kinds ?? [], cancellationToken).ConfigureAwait(false);
+        var removal = new SiteRemoval("restore", $"removed before backup {backup.Id}", backup.BeganAt);
+        foreach (var site in (backup.Removed ?? []).Select(SiteId.Parse).Except(sites))
+        {
+            var record = JsonSerializer.Serialize(
+                new RegisteredSite(site, false, removal.At, removal.Operator, removal.Reason), SiteRegistryJson.Default.RegisteredSite);
+            await (arbiter?.PutOnceAsync(OwnershipKeys.Removal(site), OwnershipRecords.Encode(removal), cancellationToken)
+                ?? (Task)store.RegisterAsync(Register.Sites, site.Value, record, isNew: true, cancellationToken)).ConfigureAwait(false);
+        }
+    }
+}
