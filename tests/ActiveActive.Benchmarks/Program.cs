@@ -37,7 +37,8 @@ var minutes = new Option<int?>("--minutes")
 { Description = "idle, postgres-churn, growth: how long; 5, 8 and 30 by default", Recursive = true };
 var ids = new Option<int?>("--ids")
 {
-    Description = "strong-ids, replicated-ids, transaction-ids: how many; a million by default, for transactions 120,000", Recursive = true
+    Description = "strong-ids, replicated-ids, transaction-ids, verify: how many; a million by default, for transactions 120,000",
+    Recursive = true
 };
 ids.Validators.Add(r => { if (r.GetValueOrDefault<int?>() is < 10_000 or > 1_000_000_000) r.AddError("--ids is 10000 to 1000000000"); });
 var siloSettings = new Option<string[]>("--silo-setting")
@@ -82,6 +83,7 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("transaction-ids", "the same while transactions pile up on one coordinator", StrongGrowthBenchmark.TransactionsAsync),
     ("strong-size", "bytes sent and logged for a small change of a strong state of 1 MB over one of 1 KB", StrongGrowthBenchmark.SizeAsync),
     ("rejoin", "time until a store is in sync again, with ten times the states; a full copy", RejoinBenchmark.RunAsync),
+    ("verify", "time and memory to compare the copies of a million strong states; what the scrub costs", VerifyBenchmark.RunAsync),
     ("b14", "pause of strong writes when the owner's site is killed, and when it hands over as planned", FailOverBenchmark.RunAsync),
     ("b16", "replicated and strong writes over plain [PersistentState] writes through the gateway of a "
         + "whole world, on both profiles", WorldWriteBenchmark.RunAsync),

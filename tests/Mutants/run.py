@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans.Core"
 REPLICATED, TRAFFIC = "src/ActiveActive.Replication", "src/ActiveActive.Traffic"
 A_TEST_FAILED = 2
-PROJECTS = [f"ActiveActive.{kind}Tests" for kind in ("", "Site", "Scenario", "Tool", "Campaign")]
+PROJECTS = [f"ActiveActive.{kind}Tests" for kind in ("", "Site", "Scenario", "Tool", "Campaign", "World")]
 
 
 class Mutant(NamedTuple):
@@ -131,6 +131,24 @@ MUTANTS = [
            "far.IsNone", "MUTANT || CODE"),
     Mutant("S27-hides-what-is-left", "Silo_Stops_TellsInItsLog", f"{STRONG}/Handover/GroupHandOvers.cs",
            "grains.Unsaved.Count + _unsavedAtStop", "MUTANT ? 0 : CODE"),
+    Mutant("S28-serves-a-lost-state-as-empty", "States_VanishFromOneStore", f"{STRONG}/Runtime/CellLoader.cs",
+           "own.IsDeleted", "!MUTANT && CODE"),
+    Mutant("S28-overlooks-a-missing-copy", "States_VanishFromOneStore", f"{STRONG}/Copies/CopyComparison.cs",
+           "copies.Length < _set.Length", "!MUTANT && CODE"),
+    Mutant("S28-guesses-the-good-copy", "Verdict_OnCopiesThatDiffer", f"{STRONG}/Core/Copies/CopyVerdict.cs",
+           "2 * best.Count(copy.IsSameAs) > best.Length", "MUTANT || CODE"),
+    Mutant("S29-uses-positions-again", "Stream_AfterAPromotionThatLost", f"{SILO}/Streams/StreamBacklog.cs",
+           "Progress.MayHaveGoneBack(cells.Epoch)", "!MUTANT && CODE"),
+    Mutant("O7-takes-another-services-arbiter", "Silo_OnAnothersStoreOrArbiter", f"{STRONG}/Core/Stores/InstallationView.cs",
+           "own != service", "!MUTANT && CODE"),
+    Mutant("O7-takes-another-sites-store", "Silo_OnAnothersStoreOrArbiter", "src/ActiveActive.Store/Labels/StoreLabel.cs",
+           "found.Name != Name", "!MUTANT && CODE"),
+    Mutant("O8-keeps-notes-per-store", "Site_OnANewStoreAndWithoutSharing", f"{REPLICATED}/Evolution/NoteKeeper.cs",
+           "arbiter.Value", "(MUTANT ? null : CODE)"),
+    Mutant("O9-trusts-the-sequence", "Sequence_BehindItsTable", "src/ActiveActive.PostgreSql/Connection/PostgresCheck.cs",
+           "!await IsSequenceBehindAsync()", "MUTANT || CODE"),
+    Mutant("O9-probes-past-a-lock", "Probe_WhileATableOfStatesIsLocked", "src/ActiveActive.PostgreSql/Strong/PostgresStrongData.cs",
+           "PostgresStore.StrongTables", "MUTANT ? null : CODE"),
     Mutant("V1-trusts-a-store-out-of-sync", "Staleness_WhileTheSitesAreCut", f"{SILO}/Views/ViewedStrongStates.cs",
            "lives.Contains((head.Group, head.Life))", "MUTANT || CODE"),
     Mutant("V1-ignores-a-silent-site", "Staleness_WhileTheSitesAreCut", f"{SILO}/Views/ViewedReplicatedStates.cs",
@@ -160,6 +178,8 @@ def project_of(test: str) -> str:
     """A test among the fixtures runs in the project that inherits it."""
     wanted = next((f" : {name}" for name, code in sources("ActiveActive.TestFixtures") if f" {test}" in code), f" {test}")
     found = [project for project in PROJECTS if any(wanted in code for _, code in sources(project))]
+    # What also runs on real servers is hunted in memory.
+    found = [project for project in found if project != PROJECTS[-1]] or found
     if len(found) != 1:
         sys.exit(f"one project must have a test whose name begins with {test}, and {len(found)} do. Adapt its mutant to the tests.")
     return found[0]

@@ -9,6 +9,9 @@ public interface IStrongValueGrain : IGrainWithIntegerKey
     [Alias("Write")]
     Task Write(Immutable<byte[]> value);
 
+    [Alias("WriteAndLeave")]
+    Task WriteAndLeave(Immutable<byte[]> value);
+
     /// <summary>Length of the value.</summary>
     [ReadOnly, Alias("Read")]
     Task<int> Read();
@@ -18,6 +21,12 @@ public interface IStrongValueGrain : IGrainWithIntegerKey
 internal sealed class StrongValueGrain([StrongState("value")] IStrongState<StrongValue> state) : Grain, IStrongValueGrain
 {
     public Task Write(Immutable<byte[]> value) => state.ReplaceAsync(_ => (new StrongValue { Value = value.Value }, true));
+
+    public async Task WriteAndLeave(Immutable<byte[]> value)
+    {
+        await Write(value);
+        DeactivateOnIdle();
+    }
 
     public Task<int> Read() => Task.FromResult(state.Value.Value.Length);
 }

@@ -36,10 +36,14 @@ internal sealed class StubAdmin : IAsyncDisposable
 
     public List<string> Drains { get; } = [];
 
-    public OwnershipDocument Ownership { get; set; } = new(DateTimeOffset.UnixEpoch, [], []);
+    public OwnershipDocument Ownership { get; set; } =
+        new(DateTimeOffset.UnixEpoch, [new(0, "a", "a-1", 1, ["a", "b"], "a", true, null, null)], []);
 
     /// <summary>Bodies of the moves asked for.</summary>
     public List<string> Moves { get; } = [];
+
+    /// <summary>What each step of comparing strong state answers.</summary>
+    public ComparedStep Step { get; set; } = new() { IsLast = true, Sites = ["a", "b"] };
 
     /// <summary>Why group 1 does not move; null when it does.</summary>
     public string? Stays { get; set; }
@@ -103,6 +107,7 @@ internal sealed class StubAdmin : IAsyncDisposable
             stub._faults.RemoveAll(f => f.Id == id);
         });
         stub.MapReplication(app);
+        app.MapGet("/admin/ownership/compare", () => Results.Json(stub.Step, CopiesJson.Default.ComparedStep));
         app.MapGet("/admin/ownership", () => Results.Json(stub.Ownership, OwnershipJson.Default.OwnershipDocument));
         app.MapPost("/admin/ownership/move", async (HttpRequest request) =>
         {

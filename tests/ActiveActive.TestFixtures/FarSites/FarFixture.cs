@@ -55,12 +55,14 @@ internal sealed class Coins
 /// <summary>What the tests of two near sites and a far one share.</summary>
 internal static class FarFixture
 {
-    public static async Task<TestSites> StartFarAsync(int silos = 1)
+    public static async Task<TestSites> StartFarAsync(
+        int silos = 1, Action<ISiloBuilder>? configure = null, params (string Key, string Value)[] settings)
     {
         var options = Options();
+        foreach (var (key, value) in settings) options.Settings[key] = value;
         (options.Silos, options.Settings["FarSite:Interval"], options.Settings["FarSite:LongestPause"]) =
             (silos, "00:00:00.05", "00:00:05");
-        var sites = await TestSites.StartAsync(["a", "b", "c:far"], options: options, cancellationToken: Stop);
+        var sites = await TestSites.StartAsync(["a", "b", "c:far"], configure, options, Stop);
         await sites["a"].InSyncAsync("ab");
         await sites.FollowedAsync();
         return sites;

@@ -77,6 +77,19 @@ public abstract class ViewConformance
         });
     }
 
+    /// <summary>O9: the other store has the write, and never hears that it is committed.</summary>
+    [Fact]
+    public async Task OtherSite_LostRightAfterTheLastWrite_HoldsUpNoView()
+    {
+        await using var sites = await StartAsync();
+        var parcels = new Parcels<StrongParcel>();
+        await parcels.PutAsync(sites.A, 1, 1);
+
+        sites.Cut();
+
+        await parcels.AssertCurrentAsync(sites.A);
+    }
+
     /// <summary>The store has a state that is prepared for some time after its commit, and for ever if its transaction dies.</summary>
     [Fact]
     public async Task Transactions_CommittedOrAbandoned_ShowOnlyWhatCommitted()

@@ -79,12 +79,39 @@ public sealed class BackupCommandTests : IDisposable
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(FileName));
     }
 
-    private Task<BackupSummary> WriteAsync(bool replaces) => BackupFile.WriteAsync(FileName, replaces, async stream =>
+    /// <summary>O7.</summary>
+    [Fact]
+    public async Task Write_WhileAnotherHasStalled_LeavesOneWholeFileAndNoRemains()
+    {
+        await File.WriteAllTextAsync($"{FileName}.0123abcd.unfinished", "of a run that was killed", Cancelled);
+
+        await BackupFile.WriteAsync(FileName, replaces: true, async stream =>
+        {
+            stream.Write("first half, "u8);
+            await stream.FlushAsync(Cancelled);
+            await WriteAsync(replaces: true);
+            stream.Write("second half"u8);
+            return (await RunAsync("backup", "check", FileName)).Code is 0 ? 0 : throw new InvalidOperationException("it is unusable");
+        });
+
+        Assert.Equal("first half, second half", await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(_folder)), Cancelled));
+    }
+
+    [Fact]
+    public async Task Check_OfOneWithoutDamagedStates_SaysThatItIsIncomplete()
+    {
+        await WriteAsync(replaces: false, skipped: 2);
+
+        Assert.Contains("INCOMPLETE: 2 damaged", (await RunAsync("backup", "check", FileName)).Output, StringComparison.Ordinal);
+    }
+
+    private Task<BackupSummary> WriteAsync(bool replaces, int skipped = 0) => BackupFile.WriteAsync(FileName, replaces, async stream =>
     {
         var at = DateTimeOffset.UnixEpoch.AddDays(20_000);
         using var writer = await BackupWriter.CreateAsync(
             stream, new BackupHeader { Id = "1f", ServiceId = "shop", Site = "a", BeganAt = at }, Cancelled);
         await writer.WriteAsync(new BackupRecord(BackupPart.Strong, 1, "", [new("p", "1"u8.ToArray())]), Cancelled);
+        writer.Skipped = skipped;
         return await writer.CompleteAsync(at, Cancelled);
     });
 

@@ -73,4 +73,24 @@ public sealed class VerifyCommandTests : ClientTests
 
         Assert.Equal((0, 2), (code, JsonDocument.Parse(output).RootElement.GetProperty("passes").GetInt32()));
     }
+
+    /// <summary>S28.</summary>
+    [Fact]
+    public async Task Verify_StrongStateDiffersOrHasAStoreOutOfSync_FailsAndSaysWhat()
+    {
+        await using var admin = await StubAdmin.StartAsync();
+        Publish(admin);
+        admin.Digests["a"] = admin.Digests["b"] = [];
+
+        admin.Step =
+            new() { IsLast = true, Compared = { ["journals"] = 7 }, Differing = 1, Differences = [new(0, "[x]", "site b lacks it")] };
+        var (code, output, _) = await RunAsync("verify", "--world", Folder);
+        Assert.Equal(1, code);
+        Assert.Matches(@"(?s)DIFFERENT in 1 records.*journals 7.*\[x\] \(group 0\): site b lacks it", output);
+
+        admin.Step = new() { IsLast = true, Behind = ["b"] };
+        (code, output, _) = await RunAsync("verify", "--world", Folder, "--wait", "0");
+        Assert.Equal(1, code);
+        Assert.Contains("NOT VERIFIED", output, StringComparison.Ordinal);
+    }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Journals;
 using ActiveActive.Silo.Streams;
@@ -31,6 +32,11 @@ internal static class StorageTargets
         new("paged-snapshot", SamplesOf("paged-snapshot"), b => JournalSnapshot.Decode(b), typeof(FormatException)),
         new("paged-subscribers", SamplesOf("paged-subscribers"), b => Subscribers.Decode(b), typeof(FormatException)),
         new("paged-progress", SamplesOf("paged-progress"), b => StreamProgress.Decode(b), typeof(FormatException)),
+        new("copy-read", [new CopyRead(new(1), new("life", new(2), "nonce"), 3) { Names = ["a"], Keys = [4] }.Encode()],
+            b => CopyRead.Decode(b), typeof(FormatException)),
+        new("cell-content", SamplesOf("outbox-envelope"), b => CellContent.IsWellFormed(b), typeof(FormatException)),
+        new("installation", [new Installation("1f", "shop").Encode()], b => Installation.Decode(b), typeof(JsonException)),
+        new("data-note", ["""["kind/a/b","c"]"""u8.ToArray()], b => DataNotes.Decode(b), typeof(JsonException)),
         new("outbox-envelope", SamplesOf("outbox-envelope"), b => Envelope.Open(b), typeof(FormatException)),
         new("outbox-head", SamplesOf("outbox-head"), b => OutboxHead.Decode(b), typeof(FormatException)),
         new("outbox-queue", SamplesOf("outbox-queue"), b => QueueNote.Decode(b), typeof(FormatException)),

@@ -59,6 +59,8 @@ public sealed class AlertTests
     {
         ["TrafficShed"] = "a gateway takes 1,024 requests at once, and so never has 5,000 calls under way: it is for other callers",
         ["TrafficNearlyFull"] = "as above",
+        ["StrongCopiesDiffer"] = "no fault of a world changes single records of a store",
+        ["StrongStateRepaired"] = "as above",
         ["SiteLinkNearlyFull"] = "loopback is never too narrow, and a link that is cut is given up before its queue is full",
         ["SiteLinkCertificateEnds"] = "a new world has new certificates, and they are good for a year",
         ["CertificateEnds"] = "a local world is all on loopback, and has no section Tls",

@@ -20,6 +20,9 @@ internal sealed class PostgresProcess : TestStore
     /// <summary>Each <c>name=value</c>, from the next start on.</summary>
     public List<string> Settings { get; } = [];
 
+    /// <summary>Its version; null for the first that is installed.</summary>
+    public PostgresBinaries? Binaries { get; init; }
+
     public override string ConnectionString =>
         $"Host=127.0.0.1;Port={Port};Database=rented;Username=tenant;Password='{Password}';Timeout=30";
 
@@ -28,7 +31,7 @@ internal sealed class PostgresProcess : TestStore
 
     public string Data => Path.Combine(Folder, "data");
 
-    private string AdminUrl => $"postgres://admin:{_adminPassword}@127.0.0.1:{Port}";
+    public string AdminUrl => $"postgres://admin:{_adminPassword}@127.0.0.1:{Port}";
 
     public static IReadOnlyList<string> AsServer(params string[] command) =>
         ServiceUser.ForRoot()?.Run(InstalledProgram.Find("setpriv")!, command) ?? command;
@@ -36,7 +39,7 @@ internal sealed class PostgresProcess : TestStore
     public override async Task StartAsync()
     {
         if (Missing is { } reason) Assert.Skip(reason);
-        var (cluster, isNew) = (new PostgresCluster(Folder), !Directory.Exists(Data));
+        var (cluster, isNew) = (new PostgresCluster(Folder, Binaries), !Directory.Exists(Data));
         _adminPassword = await cluster.EnsureAsync("admin", default);
         string[] command = [.. cluster.Command(Port), .. Settings.SelectMany(setting => (string[])["-c", setting])];
         await Until.HoldsAsync("PostgreSQL to start", async () =>
@@ -80,7 +83,8 @@ internal sealed class PostgresProcess : TestStore
     /// <summary>Runs one of PostgreSQL's programs on the database.</summary>
     public Task RunAsync(string program, params string[] arguments)
     {
-        var file = PostgresBinaries.Installed().Select(installed => installed.Program(program)).First(File.Exists);
+        var file = Binaries?.Program(program)
+            ?? PostgresBinaries.Installed().Select(installed => installed.Program(program)).First(File.Exists);
         return InstalledProgram.RunAsync(program, AsServer([file, "--dbname", $"{AdminUrl}/rented", .. arguments]), default);
     }
 
@@ -102,6 +106,24 @@ internal sealed class PostgresProcess : TestStore
         Port = other.Port;
         await StartAsync();
         if (await ExecuteAsync("SELECT pg_is_in_recovery()") is true) await ExecuteAsync("SELECT pg_promote()");
+    }
+
+    /// <summary>Takes the data of another server with <c>pg_upgrade</c>, and stops that one.</summary>
+    public async Task UpgradeFromAsync(PostgresProcess old)
+    {
+        await ExecuteAsync("DROP DATABASE rented", "postgres");
+        await ExecuteAsync("DROP ROLE tenant", "postgres");
+        var isAlike = Equals(await ExecuteAsync("SHOW data_checksums", "postgres"), await old.ExecuteAsync("SHOW data_checksums"));
+        await Task.WhenAll(StopAsync(), old.StopAsync());
+        foreach (var server in (PostgresProcess[])[this, old])
+            await File.WriteAllLinesAsync($"{server.Data}/pg_hba.conf", ["local all all trust", "host all all 127.0.0.1/32 scram-sha-256"]);
+        File.Copy($"{old.Folder}/password", $"{Folder}/password", overwrite: true);
+        if (!isAlike) await RunHereAsync("pg_checksums", "--disable", "--no-sync", Data);
+        await RunHereAsync("pg_upgrade", "-U", "admin", "-b", old.Binaries!.Folder, "-d", old.Data, "-D", Data);
+        await StartAsync();
+
+        Task RunHereAsync(string program, params string[] arguments) =>
+            InstalledProgram.RunAsync(program, AsServer(["env", "-C", Folder, Binaries!.Program(program), .. arguments]), default);
     }
 
     public override async ValueTask DisposeAsync()

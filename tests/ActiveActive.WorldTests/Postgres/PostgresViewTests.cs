@@ -18,17 +18,34 @@ public sealed class PostgresViewTests(SharedPostgres postgres) : ViewConformance
         await SqlAsync("a", "CREATE INDEX picky ON aa_shop.replicated_rows ((1 / ((state -> 'seed')::integer - 3)))");
 
         await parcels.PutAsync(sites.A, 3, 3);
-        var before = await SqlAsync("a", "SELECT clock_timestamp()::text");
         await Task.WhenAll(Enumerable.Range(4, 8).Select(key => parcels.PutAsync(sites.A, key, key)));
 
         await UntilAsync("SELECT count(*) = 8 FROM aa_shop.replicated_view");
         await UntilAsync("SELECT trouble LIKE '%''3+a/%division by zero' FROM aa_shop.views WHERE name = 'replicated'");
-        Assert.Equal(true, await SqlAsync("a", $"SELECT current_as_of < '{before}' FROM aa_shop.views WHERE name = 'replicated'"));
+        await parcels.AssertCurrentAsync(sites.A);
         await Assert.ThrowsAsync<PostgresException>(() => SqlAsync("a", "DELETE FROM aa_shop.replicated_view"));
         await SqlAsync("a", "DROP INDEX aa_shop.picky");
+        await UntilAsync("SELECT count(*) = 9 FROM aa_shop.replicated_view");
         await parcels.AssertCurrentAsync(sites.A);
 
         Task UntilAsync(string holds) => Until.AnswerAsync(holds, () => SqlAsync("a", holds), answer => answer is true);
+    }
+
+    /// <summary>O9.</summary>
+    [Fact]
+    public async Task State_ThatCannotBeRead_IsNamedAndHoldsUpNoQuery()
+    {
+        await using var sites = await StartAsync();
+        var parcels = new Parcels<StrongParcel>();
+        await parcels.PutAsync(sites.A, 1, 1);
+        await parcels.AssertCurrentAsync(sites.A);
+
+        await SqlAsync("a", "UPDATE aa_shop.cell SET state = '{', place = place + 1 WHERE id IN (SELECT id FROM aa_shop.strong_rows)");
+        await parcels.PutAsync(sites.A, 2, 2);
+        var page = await Parcels<StrongParcel>.ViewOf(sites.A).FindAsync<IParcel>(_ => true, new() { MaxStaleness = TimeSpan.Zero });
+
+        Assert.Equal([Parcels<StrongParcel>.GrainOf(sites.A, 2)], page.Grains);
+        Assert.Equal([Parcels<StrongParcel>.GrainOf(sites.A, 1)], page.Undecided);
     }
 
     protected override async Task ChooseStoresAsync(TwoSitesOptions options)
