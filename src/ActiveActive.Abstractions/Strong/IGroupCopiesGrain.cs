@@ -55,7 +55,11 @@ internal sealed class ComparedStep
 
 /// <summary>A record of strong state that is not the same in all stores.</summary>
 [GenerateSerializer, Immutable, Alias("aa.CopyDifference")]
-internal sealed record CopyDifference([property: Id(0)] int Group, [property: Id(1)] string Name, [property: Id(2)] string How);
+internal sealed record CopyDifference([property: Id(0)] int Group, [property: Id(1)] string Name, [property: Id(2)] string How)
+{
+    /// <summary>A part of each copy, where the operator has to choose. Only a repair has them: it is the application's data.</summary>
+    [Id(3)] public string[] Copies { get; init; } = [];
+}
 
 /// <summary>What strong state holds.</summary>
 internal static class StrongKinds

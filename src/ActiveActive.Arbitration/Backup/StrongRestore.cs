@@ -18,8 +18,8 @@ namespace ActiveActive.Arbitration;
 public sealed class StrongRestore
 {
     internal const string HasGroups =
-        "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Stop all silos, "
-        + "empty the arbiter and every site's store, and start again.";
+        "the arbiter already has groups of strong state: a backup can only be restored to an empty installation. Check its "
+        + "address. To give up what this one has, stop all silos, and empty every store, the hubs and the arbiter.";
 
     private const int EpochsAhead = 1_000_000;
     private const int RecordsWaiting = 1024;

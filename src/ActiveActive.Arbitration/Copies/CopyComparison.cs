@@ -74,12 +74,26 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
         {
             if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
             var read = question(new(held.Group, held.Source, _place));
-            var answers = await Task.WhenAll(_set.Select(member => engine.Stores.ReadAsync(member, read, Patience))).ConfigureAwait(false);
+            var answers = await Task.WhenAll(_set.Select(member => ReadAsync(member, read))).ConfigureAwait(false);
             var place = _place = answers.Max(answer => answer?.Source.Base ?? 0);
             if (answers.All(answer => answer?.Source.Base == place)) return answers!;
         }
 
         return null;
+    }
+
+    /// <summary>Gateways do not know a store's own exceptions, and those do not name its site.</summary>
+    private async Task<ChangePage?> ReadAsync(InSyncMember member, CopyRead read)
+    {
+        try
+        {
+            return await engine.Stores.ReadAsync(member, read, Patience).ConfigureAwait(false);
+        }
+        catch (Exception error)
+            when (error is FormatException or ActiveActiveException and not SiteLinkException { Error: SiteLinkError.UnknownHandler })
+        {
+            throw new SiteUnavailableException($"the copy of site {member.Site} cannot be read: {error.Message}");
+        }
     }
 
     private async Task<ChangePage[]> RequireAllAsync(Func<CopyRead, CopyRead> question) =>
@@ -143,14 +157,16 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
         if (cells.All(cell => cell.IsDeleted) || cells.All(cell => cell.Place > place && AreSame(cells[0], cell))) return;
         // A newer copy has its turn in a later page.
         if (cells.Any(cell => cell.Place > place && !cell.State.IsEmpty && cell.Place <= _place)) return;
-        var verdict = CopyVerdict.Of(
-            [
-                .. _set.Zip(cells, (member, cell) => TryWhole(cell) is { } whole
-                    ? new RecordCopy(member.Site, cell.Place, whole.State, FormOf(whole)) : new(member.Site, place, default, FormOf(null))),
-            ],
-            keep);
+        RecordCopy[] copies =
+        [
+            .. _set.Zip(cells, (member, cell) => TryWhole(cell) is { } whole
+                ? new RecordCopy(member.Site, cell.Place, whole.State, FormOf(whole)) : new(member.Site, place, default, FormOf(null))),
+        ];
+        var verdict = CopyVerdict.Of(copies, keep);
         var good = _set.Where(member => verdict.Good.Contains(member.Site)).MaxBy(member => member.Site == engine.Site);
-        if (!repairs || good is null) open.Enqueue(new(held.Group.Value, name, verdict.How));
+        if (!repairs) open.Enqueue(new(held.Group.Value, name, verdict.How));
+        else if (good is null)
+            open.Enqueue(new(held.Group.Value, name, verdict.How) { Copies = [.. copies.Select(c => c.Beside(copies))] });
         else if (await engine.Cells.TryRepairAsync(held, name, good).ConfigureAwait(false)) OnRepaired(1, name, verdict.How);
         else
             open.Enqueue(new(

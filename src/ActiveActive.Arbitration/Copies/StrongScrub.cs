@@ -48,10 +48,13 @@ internal sealed partial class StrongScrub(OwnershipEngine engine, ILogger logger
         }
         catch (Exception error) when (error is ActiveActiveException or FormatException)
         {
-            LogPutOff(logger, held.Group, error.Message);
+            // A site that is away has alerts of its own.
+            var isOfAStore = held.IsServing
+                && held.Holder.Required.All(one => one.Site == engine.Site || engine.Stores.IsConnected(one.Site));
+            LogPutOff(logger, isOfAStore ? LogLevel.Warning : LogLevel.Information, held.Group, error.Message);
         }
     }
 
-    [LoggerMessage(62, LogLevel.Information, "the copies of group {Group} are compared in the next round: {Reason}")]
-    private static partial void LogPutOff(ILogger logger, GroupId group, string reason);
+    [LoggerMessage(EventId = 62, Message = "the copies of group {Group} are compared in the next round: {Reason}")]
+    private static partial void LogPutOff(ILogger logger, LogLevel level, GroupId group, string reason);
 }

@@ -21,9 +21,8 @@ internal sealed record StoreLabel(string? Name, string? Installation)
     public string? Refuse(StoreLabel found) =>
         found.Installation is not null && Installation is not null && found.Installation != Installation
             ? $"the store that was given as {Name} belongs to installation {found.Installation}, and the arbiter to installation "
-                + $"{Installation}: check the addresses of both. If the store is left over from an earlier installation, empty it."
+                + $"{Installation}: check the addresses of both."
         : found.Name is not null && found.Name != Name
-            ? $"the store that was given as {Name} is store {found.Name}: check the connection strings and the name of the site. If it "
-                + $"is only a copy of what site {found.Name.Split('/')[0]} has, empty it: the silos fill it."
+            ? $"the store that was given as {Name} is store {found.Name}: check the connection strings and the name of the site."
         : null;
 }

@@ -24,7 +24,7 @@ internal sealed class StrongCheck(AdminClient admin, Screen screen)
         if (result is null) return;
         var verdict = result switch
         {
-            { Differing: > 0 } => $"is DIFFERENT in {result.Differing} records",
+            { Differing: > 0 } => $"is DIFFERENT in {Count(result.Differing, "record")}",
             { Uncompared.Count: > 0 } or { Skipped: not null } => "is NOT VERIFIED",
             { Sites.Count: 1 } => "has only one copy",
             { Repaired: > 0 } => "is repaired",
@@ -33,12 +33,16 @@ internal sealed class StrongCheck(AdminClient admin, Screen screen)
         var at = result.Sites.Count > 0 ? $" at {string.Join(" and ", result.Sites)}" : "";
         console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"strong state {verdict}{at} ({result.ElapsedSeconds:0.0} s)"));
         console.WriteLine($"  records compared: {string.Join(", ", result.Compared.Select(kind => $"{kind.Key} {kind.Value}"))}");
-        if (result.Repaired > 0) console.WriteLine($"  {result.Repaired} records were written again from a good copy");
+        if (result.Repaired > 0) console.WriteLine($"  written again from a good copy: {Count(result.Repaired, "record")}");
         if (result.Skipped is { } why) console.WriteLine($"  not compared: {why}");
         if (result.Uncompared.FirstOrDefault() is (var group, { } trouble))
-            console.WriteLine($"  {result.Uncompared.Count} groups were not compared, such as group {group}: {trouble}");
+            console.WriteLine($"  not compared: {Count(result.Uncompared.Count, "group")}, such as group {group}: {trouble}");
         foreach (var difference in result.Differences)
+        {
             console.WriteLine($"  {difference.Name} (group {difference.Group}): {difference.How}");
+            foreach (var copy in difference.Copies ?? []) console.WriteLine($"    {copy}");
+        }
+
         if (result.Differing > result.Differences.Count) console.WriteLine($"  and {result.Differing - result.Differences.Count} more");
     }
 
@@ -60,10 +64,14 @@ internal sealed class StrongCheck(AdminClient admin, Screen screen)
         }
     }
 
+    private static string Count(long number, string noun) => $"{number} {noun}{(number == 1 ? "" : "s")}";
+
     /// <summary>Only a step that has something to repair goes into the audit log.</summary>
     private async Task<ComparedStep> StepAsync(int group, long after, CancellationToken stop)
     {
         var step = await admin.CompareAsync(group, after, repairs: false, keep: null, stop).ConfigureAwait(false);
+        if (Keep is not null && step.Skipped is null && !step.Sites.Concat(step.Behind).Contains(Keep))
+            throw new InvalidRequestException("keep", $"--keep takes a site that has a copy: {string.Join(" or ", step.Sites)}.");
         return Repairs && step.Differing > 0
             ? await admin.CompareAsync(group, after, repairs: true, Keep, stop).ConfigureAwait(false) : step;
     }

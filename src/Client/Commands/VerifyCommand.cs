@@ -43,9 +43,11 @@ internal static class VerifyCommand
                     strong },
                 console =>
                 {
-                    Show(console, result);
+                    // Bad news first.
+                    if (!strong.HasFailed) Show(console, result);
                     StrongCheck.Show(console, strong);
-                    if (strong.Differing > 0) console.WriteLine("'client repair' mends what has a good copy");
+                    if (strong.Differing > 0) console.WriteLine("  'client repair' mends what has a good copy");
+                    if (strong.HasFailed) Show(console, result);
                 });
             return identical ? ClientProgram.Ok : ClientProgram.Failed;
         });

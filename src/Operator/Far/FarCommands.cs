@@ -51,6 +51,16 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
         }
     }
 
+    /// <summary>Groups that go to an arbiter which the silos do not ask are served by nobody. They mark theirs, even a new one.</summary>
+    private static async Task RequireUsedAsync(IArbiter city, CancellationToken stop)
+    {
+        if (await city.ViewAsync(stop).ConfigureAwait(false) is { Installation: null } view
+            && !new SiteChanges(view.Listing).Authority.IsCopy)
+            throw new ConflictException(
+                "no silo uses the arbiter that was given as the city's: check --arbiter. If it is a new one, start or restart a silo of "
+                + "the city first. Nothing was changed.");
+    }
+
     private Command Promote()
     {
         var site = new Argument<string>("SITE") { Description = "the far site" };
@@ -123,6 +133,7 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
             var back = new CityReturn(new(city, far), leaseSpan(parsed), screen.Line, TimeProvider.System);
             if (await back.LookAsync(stop).ConfigureAwait(false) is not { } state)
                 return Show(null, "the city has strong state already: nothing was changed");
+            await RequireUsedAsync(city, stop).ConfigureAwait(false);
             var stores = await given.LookAsync(far, stop).ConfigureAwait(false);
             StoreSet[] sites = [.. stores.All.Where(set => set.Site.Value != state.Authority.Site && !skipped.Contains(set.Site))];
             if (state.Authority.Fenced.Except([.. sites.Select(set => set.Site), .. skipped]).ToArray() is [var lacking, ..])

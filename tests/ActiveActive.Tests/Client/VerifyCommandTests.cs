@@ -86,7 +86,7 @@ public sealed class VerifyCommandTests : ClientTests
             new() { IsLast = true, Compared = { ["journals"] = 7 }, Differing = 1, Differences = [new(0, "[x]", "site b lacks it")] };
         var (code, output, _) = await RunAsync("verify", "--world", Folder);
         Assert.Equal(1, code);
-        Assert.Matches(@"(?s)DIFFERENT in 1 records.*journals 7.*\[x\] \(group 0\): site b lacks it", output);
+        Assert.Matches(@"(?s)DIFFERENT in 1 record .*journals 7.*\[x\] \(group 0\): site b lacks it", output);
 
         admin.Step = new() { IsLast = true, Behind = ["b"] };
         (code, output, _) = await RunAsync("verify", "--world", Folder, "--wait", "0");

@@ -30,6 +30,18 @@ public sealed class CopyVerdictTests
     }
 
     [Fact]
+    public void Copies_BetweenWhichAnOperatorChooses_AreShownWhereTheyDifferAndNoneIsCalledDamaged()
+    {
+        RecordCopy[] copies = [Of("a", "1\e"), Of("b", "22")];
+
+        Assert.Equal($"site a: {new string('x', 40)}1.", copies[0].Beside(copies));
+        Assert.Equal("site b has another value", CopyVerdict.Of(copies, keep: copies[0].Site).How);
+
+        static RecordCopy Of(string site, string end) =>
+            new(SiteId.Parse(site), 5, System.Text.Encoding.ASCII.GetBytes(new string('x', 500) + end), CopyForm.WellFormed);
+    }
+
+    [Fact]
     public void Names_MoreThanFit_AreNeverRuledOut()
     {
         var names = new KnownNames(1 << 10);

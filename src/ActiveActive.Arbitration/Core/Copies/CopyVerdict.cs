@@ -13,12 +13,13 @@ internal sealed record CopyVerdict(IReadOnlyList<SiteId> Good, string How)
         var newest = copies.Max(copy => copy.Place);
         RecordCopy[] latest = [.. copies.Where(copy => copy.Place == newest && copy.Form != CopyForm.Unreadable)];
         RecordCopy[] best = [.. latest.Where(copy => copy.Form == latest.Max(other => other.Form))];
-        var good = Array.Find(best, copy => 2 * best.Count(copy.IsSameAs) > best.Length)
-            ?? copies.FirstOrDefault(copy => copy.Site == keep && copy.Form != CopyForm.Unreadable);
+        var clear = Array.Find(best, copy => 2 * best.Count(copy.IsSameAs) > best.Length);
+        var good = clear ?? copies.FirstOrDefault(copy => copy.Site == keep && copy.Form != CopyForm.Unreadable);
         if (good is null)
-            return new([], "it is unclear which copy is good: compare them, and choose with 'client repair --keep SITE'");
+            return new([], "it is unclear which copy is good: 'client repair' shows them, and with --keep SITE you choose");
         string[] faults = [.. copies.Where(copy => !copy.IsSameAs(good) || copy.Place != good.Place).Select(copy => $"site {copy.Site} " + (
-            copy.Form == CopyForm.Absent ? "lacks it" : copy.Place < good.Place ? "has an older version" : "has damaged it"))];
+            copy.Form == CopyForm.Absent ? "lacks it" : copy.Place < good.Place ? "has an older version"
+                : clear is null ? "has another value" : "has damaged it"))];
         return new(
             [.. copies.Where(good.IsSameAs).Select(copy => copy.Site)], faults is [] ? "an index lacks it" : string.Join(", ", faults));
     }
@@ -31,7 +32,17 @@ internal sealed record CopyVerdict(IReadOnlyList<SiteId> Good, string How)
 /// <param name="Form">What they look like.</param>
 internal sealed record RecordCopy(SiteId Site, long Place, ReadOnlyMemory<byte> Bytes, CopyForm Form)
 {
+    private const int Around = 40;
+
     public bool IsSameAs(RecordCopy other) => Form == other.Form && Bytes.Span.SequenceEqual(other.Bytes.Span);
+
+    /// <summary>Its bytes around the first that differs from another copy, in printable ASCII.</summary>
+    public string Beside(IEnumerable<RecordCopy> all)
+    {
+        var start = Math.Max(0, all.Min(other => Bytes.Span.CommonPrefixLength(other.Bytes.Span)) - Around);
+        var shown = Bytes.Slice(start, Math.Min(2 * Around, Bytes.Length - start)).ToArray();
+        return $"site {Site}: {string.Concat(shown.Select(one => one is >= 0x20 and < 0x7f ? (char)one : '.'))}";
+    }
 }
 
 /// <summary>From worst to best.</summary>

@@ -68,8 +68,7 @@ internal sealed class InstallationView
             || mark == recorded.Replaced?.Incarnation || (label.Installation is null && Installation is null))
             ? null
             : $"the store that was given as {name} has strong state ({mark}) that the arbiter does not know ({MarkOf(name) ?? "none"}): "
-                + "check the addresses of both. If the store is an old copy, empty it. If it is an arbiter that lost its memory, restore "
-                + "its data and run 'operator repair'.";
+                + "check the addresses of both. If it is an arbiter that lost its memory, restore its data and run 'operator repair'.";
     }
 
     /// <summary>For the city's arbiter: why another is not that of its far site.</summary>
