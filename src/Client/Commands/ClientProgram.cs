@@ -28,6 +28,11 @@ public static class ClientProgram
         CancellationToken cancellationToken)
     {
         var common = new CommonOptions(output, error, environment);
+        return RunAsync("client", Define(common), common, args, output, error, cancellationToken);
+    }
+
+    internal static RootCommand Define(CommonOptions common)
+    {
         var root = new RootCommand(
             "Shop client, load generator and admin tool for an active-active shop. Exit codes: 0 success, 1 failure, 2 usage error.");
         common.AddTo(root);
@@ -48,7 +53,7 @@ public static class ClientProgram
         root.Subcommands.Add(AuditCommands.Create(common));
         root.Subcommands.Add(SecretsCommands.Create(common));
         foreach (var command in OperatorCommands.Create(common)) root.Subcommands.Add(command);
-        return RunAsync("client", root, common, args, output, error, cancellationToken);
+        return root;
     }
 
     /// <summary>Runs one command line on the console. The first Ctrl-C stops it gracefully; the second kills the process.</summary>

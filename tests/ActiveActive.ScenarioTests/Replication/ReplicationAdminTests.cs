@@ -12,7 +12,7 @@ public sealed class ReplicationAdminTests
     public async Task Verify_WhileNothingCrosses_ListsWhatDiffers_AndAfterwardsTheSitesAreIdentical()
     {
         await using var sites = await ReplicatedSites.StartAsync(hasGateways: true);
-        await using var gateway = await AdminGateway.StartAsync(sites);
+        await using var gateway = await sites.StartGatewayAsync();
         for (var i = 0; i < 20; i++) await Words(sites.A, $"shared/{i}").Add("word", default, Ack.Local);
         await sites.UntilIdenticalAsync();
         Assert.Equal((0, 20L), await gateway.VerifyAsync("10"));
@@ -50,7 +50,7 @@ public sealed class ReplicationAdminTests
     public async Task Report_OfASiteThatIsAway_IsUnknown_AndTheOtherOnesNumberGrows()
     {
         await using var sites = await ReplicatedSites.StartAsync(hasGateways: true);
-        await using var gateway = await AdminGateway.StartAsync(sites);
+        await using var gateway = await sites.StartGatewayAsync();
         await sites.B.StopSiloAsync(0);
         await Words(sites.A, "alone").Add("word", default, Ack.Local);
 
@@ -67,7 +67,7 @@ public sealed class ReplicationAdminTests
     public async Task Parked_ListedReplayedAndDroppedByCommand_OnRecord()
     {
         await using var sites = await ReplicatedSites.StartAsync(hasGateways: true);
-        await using var gateway = await AdminGateway.StartAsync(sites);
+        await using var gateway = await sites.StartGatewayAsync();
         for (byte i = 0; i < 2; i++) sites.A.Publish(i, [9, i]);
 
         await ReplicatedSites.UntilAsync("both are parked", async () => await sites.B.ParkedAsync() == 2);
@@ -91,7 +91,7 @@ public sealed class ReplicationAdminTests
     {
         await using var sites = await ReplicatedSites.StartAsync(
             hasGateways: true, settings: new() { ["Replication:ComparePeriod"] = "1.00:00:00" });
-        await using var gateway = await AdminGateway.StartAsync(sites);
+        await using var gateway = await sites.StartGatewayAsync();
         await Words(sites.A, "shipped").Add("word", default, Ack.Local);
         await sites.UntilIdenticalAsync();
         var partition = await AntiEntropyTests.PlantAsync(sites.B, "shipped", "silent");

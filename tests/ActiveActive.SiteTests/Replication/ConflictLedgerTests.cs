@@ -38,7 +38,7 @@ public sealed class ConflictLedgerTests
     public async Task Conflicts_ListedShownAndReplayedByCommand_OnRecord()
     {
         await using var sites = await ReplicatedSites.StartAsync(hasGateways: true);
-        await using var gateway = await AdminGateway.StartAsync(sites);
+        await using var gateway = await sites.StartGatewayAsync();
         await sites.A.KillHubAsync();
         await sites.B.KillHubAsync();
         for (var i = 0; i < 5; i++)

@@ -25,7 +25,7 @@ internal sealed class AdminGateway : IAsyncDisposable
 
     private string KeyFile => Path.Combine(_folder, "admin.key");
 
-    public static async Task<AdminGateway> StartAsync(ReplicatedSites sites)
+    public static async Task<AdminGateway> StartAsync(string service, IReadOnlyDictionary<SiteId, string> memberships)
     {
         var folder = TestFolder.Create();
         var host = ShopHost.Build(
@@ -36,16 +36,16 @@ internal sealed class AdminGateway : IAsyncDisposable
             "--Gateway:AttemptTimeout=00:01:00", "--Gateway:CallTimeout=00:01:00", // an operator asks once
             "--Logging:LogLevel:Default=None", "--Logging:LogLevel:Microsoft=None", "--Logging:LogLevel:Orleans=None",
             "--Logging:LogLevel:Microsoft.Hosting.Lifetime=None",
-            .. new[] { sites.A, sites.B }.SelectMany(s => new[]
+            $"--Gateway:ServiceId={service}",
+            .. memberships.SelectMany(site => new[]
             {
-                $"--Clusters:{s.Id}:ClusterId={s.ClusterId}", $"--Clusters:{s.Id}:Membership:Invariant=System.Data.SQLite",
-                $"--Clusters:{s.Id}:Membership:ConnectionString={s.Membership}",
+                $"--Clusters:{site.Key}:Membership:Invariant=System.Data.SQLite",
+                $"--Clusters:{site.Key}:Membership:ConnectionString={site.Value}",
             }),
         ]);
         await host.StartAsync(CancellationToken.None);
         var gateway = new AdminGateway(host, folder);
-        await ReplicatedSites.UntilAsync(
-            "the gateway reaches both sites", async () => (await gateway.ReportAsync()).All(s => s.Report is not null));
+        await Until.AnswerAsync("the gateway to reach all sites", gateway.ReportAsync, sites => sites.All(s => s.Report is not null));
         return gateway;
     }
 

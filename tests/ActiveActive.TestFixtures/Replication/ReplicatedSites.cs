@@ -44,6 +44,9 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     /// <summary>What events are signed with.</summary>
     public EnvelopeKeys Keys => _world.Keys;
 
+    public Task<AdminGateway> StartGatewayAsync() =>
+        AdminGateway.StartAsync("shop", new[] { A, B }.ToDictionary(site => site.Id, site => site.Membership));
+
     /// <summary>Starts both sites and waits for their initial sync. Before that, loading a grain needs the other site.</summary>
     /// <param name="silos">Silos of each site.</param>
     /// <param name="settings">Settings of all silos.</param>
@@ -93,8 +96,6 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         public Dictionary<string, string?> Settings => site.Settings;
 
         public TestClock Clock => site.Clock;
-
-        public string ClusterId => $"shop-{Id}";
 
         /// <summary>The list of its silos, for gateways.</summary>
         public string Membership => $"Data Source={Path.Combine(sites._folder, $"{Id}.db")}";

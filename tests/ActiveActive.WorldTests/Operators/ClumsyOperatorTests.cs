@@ -90,6 +90,23 @@ public sealed class ClumsyOperatorTests(ITestOutputHelper output) : IAsyncLifeti
         output.WriteLine($"promotions during a return: {steps.Count + 1}");
     }
 
+    /// <summary>S29.</summary>
+    [Fact]
+    public async Task Backup_RestoredTwice_GivesOutHigherFencingTokensTheSecondTime()
+    {
+        await using var first = await Scene.ForAsync("restore");
+        await first.World.OperateAsync(first.Line);
+        await FinishAsync(first, "the first restore", isDone: true);
+        await using var second = Scene.NewWorld(new());
+
+        await second.OperateAsync(["restore", "--from", $"{first.World.Folder}/backup", .. second.With("ab")]);
+
+        Assert.True((await EpochsAsync(second)).Min() > (await EpochsAsync(first.World)).Max());
+
+        static async Task<IEnumerable<long>> EpochsAsync(OperatedSites of) =>
+            new SiteChanges((await LabProvider.ArbiterAt(of.Arbiter).ViewAsync(default)).Listing).Groups.Select(group => group.Epoch.Value);
+    }
+
     /// <summary>Site a has the only copy of the last writes.</summary>
     [Theory]
     [InlineData(true)]

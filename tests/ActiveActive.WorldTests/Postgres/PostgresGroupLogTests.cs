@@ -35,6 +35,20 @@ public sealed class PostgresGroupLogTests(SharedPostgres postgres) : GroupLogCon
     }
 
     [Fact]
+    public async Task Fence_OfALogOfSeveralPages_ReturnsItWhole()
+    {
+        await using var store = await ConnectAsync();
+        await CreateAsync(store, new(1), new(Life));
+        var fence = new StoreRequest(1, StoreRequestKind.Fence, new(7), "n") { StoreIncarnation = Life };
+        LogEntry[] entries = [.. Enumerable.Range(1, 20).Select(place => new LogEntry(fence.Epoch, place, default, new byte[500_000]))];
+        await store.ExecuteAsync(new(1), fence with { Kind = StoreRequestKind.Append, Entries = entries }, Life, Cancellation);
+
+        var found = (await store.ExecuteAsync(new(1), fence with { Epoch = new(8) }, Life, Cancellation)).Log!.Entries;
+
+        Assert.Equal(entries.Select(entry => (entry.Sequence, entry.Body.Length)), found.Select(one => (one.Sequence, one.Body.Length)));
+    }
+
+    [Fact]
     public async Task Fence_WhoseLogCannotBeRead_IsNotCalledNotApplied()
     {
         await using var store = await ConnectAsync();
