@@ -39,8 +39,11 @@ internal static class VerifyCommand
             var strong = await new StrongCheck(admin, screen) { Sites = named }.RunAsync(parsed.Time(wait), stop).ConfigureAwait(false);
             var identical = result.Identical && !strong.HasFailed;
             screen.Show(
-                new { result.Sites, result.States, result.Differing, result.Differences, result.Passes, result.ElapsedSeconds, identical,
-                    strong },
+                new
+                {
+                    result.Sites, result.States, result.Differing, result.Differences, result.Passes, result.ElapsedSeconds, identical,
+                    strong
+                },
                 console =>
                 {
                     // Bad news first.

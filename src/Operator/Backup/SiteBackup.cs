@@ -63,7 +63,8 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
         var header = NewHeader() with
         {
             Groups = groups,
-            Epoch = epoch.Value, Partitions = stores.Partitions == ReplicatedKeys.Partitions ? null : stores.Partitions,
+            Epoch = epoch.Value,
+            Partitions = stores.Partitions == ReplicatedKeys.Partitions ? null : stores.Partitions,
             Unfilled = filled.Unfilled > 0 ? filled.Unfilled : null,
             Kinds = known.Kinds.Count > 0 ? known.Kinds : null,
             Removed = known.Removed is [] ? null : [.. known.Removed.Select(removed => removed.Value)],

@@ -34,8 +34,11 @@ public sealed class InstallationTests
     [Fact]
     public async Task Site_OnANewStoreAndWithoutSharing_IsRefusedAndThenKnowsWhatWasShared()
     {
-        var options = new TwoSitesOptions { Settings =
-            { ["Sharing:Default"] = "Strong", ["Strong:Groups"] = "1", ["Strong:LeaseDuration"] = "20s" } };
+        var options = new TwoSitesOptions
+        {
+            Settings =
+            { ["Sharing:Default"] = "Strong", ["Strong:Groups"] = "1", ["Strong:LeaseDuration"] = "20s" }
+        };
         await using var sites = await TwoSites.StartAsync(options: options, cancellationToken: Stop);
         var shared = await SharedAsync();
         await sites.B.StopAsync(Stop);

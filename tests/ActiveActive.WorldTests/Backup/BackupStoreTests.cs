@@ -123,8 +123,10 @@ public sealed class BackupStoreTests : IAsyncLifetime
 
         // Store 1 may have been used since, so it is no part of a restore that began later.
         await _redis.RenewAsync();
-        await Assert.ThrowsAsync<OperationCanceledException>(() => RestoreAsync(_redis, new VolatileArbiter(), most: 1));
-        Assert.Contains("not empty", (await Assert.ThrowsAsync<ConflictException>(RestoreBothAsync)).Message, StringComparison.Ordinal);
+        fresh = new VolatileArbiter();
+        await Assert.ThrowsAsync<OperationCanceledException>(() => RestoreAsync(_redis, fresh, most: 1));
+        var refusal = await Assert.ThrowsAsync<ConflictException>(RestoreBothAsync);
+        Assert.Contains("a/1 belongs to installation", refusal.Message, StringComparison.Ordinal);
 
         Task<long> RestoreBothAsync() => BackupFile.ReadAsync(FileName, (header, _, records) =>
             new SiteRestore(A, [stores], fresh, TimeProvider.System).RunAsync(header, records(Cancelled), Cancelled), Cancelled);

@@ -79,6 +79,8 @@ public sealed class MovingSiteTests : IAsyncDisposable
         Assert.True(await OperatorProgram.RunAsync(command, told, told, name => name == "NEW" ? to : null, default) == 0, told.ToString());
         Start(world, "a-1", $"Store__ConnectionString={to}");
         await InSyncAsync(access);
+        // An idle group names the old store until its holder next asks for it.
+        await ClientAsync(world, "verify", "--wait", "180");
         await ClientAsync(world, "undrain", "a");
         await ClientAsync(world, "ownership", "move", "a", "--all");
     }

@@ -66,7 +66,8 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         return new OwnershipDocument(at, [.. groups.Select(g => g.Entry)], [.. answers.Select(a => a.Unknown).OfType<string>()])
         {
             Far = role is null ? null : Report(role, following is null ? null : await following, [.. groups.Select(g => g.Loss)])
-                with { ReplicatedMs = await replicated },
+                with
+            { ReplicatedMs = await replicated },
         };
     }
 
