@@ -63,11 +63,10 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
         var following = role is { IsPromoted: false } ? AskFollowerAsync(role.Site) : null;
         var replicated = role is { IsPromoted: false } ? AskWatermarksAsync(role.Site) : Task.FromResult<long?>(null);
         var groups = await Task.WhenAll(Newest(told).Select(DescribeAsync));
+        var far = role is null ? null : Report(role, following is null ? null : await following, [.. groups.Select(g => g.Loss)]);
         return new OwnershipDocument(at, [.. groups.Select(g => g.Entry)], [.. answers.Select(a => a.Unknown).OfType<string>()])
         {
-            Far = role is null ? null : Report(role, following is null ? null : await following, [.. groups.Select(g => g.Loss)])
-                with
-            { ReplicatedMs = await replicated },
+            Far = far is null ? null : far with { ReplicatedMs = await replicated },
         };
     }
 
