@@ -189,7 +189,8 @@ public abstract class StrongBackupConformance
             await restore.FinishAsync([BackedUpGroup.Site], Cancelled);
         }
 
-        var holder = new StoreHolder("a0", new Epoch(2_000_000), "next");
+        var restored = new SiteChanges((await arbiter.ViewAsync(Cancelled)).Listing).Groups.Max(record => record.Epoch);
+        var holder = new StoreHolder("a0", restored.Next, "next");
         var fence = await store.ExecuteAsync(
             BackedUpGroup.Id, new(1, StoreRequestKind.Fence, holder.Epoch, holder.Nonce) { StoreIncarnation = "a0" }, Cancelled);
         Assert.Equal((group.Last, 0), (fence.Log!.Base, fence.Log.Entries.Count));

@@ -42,7 +42,10 @@ public sealed partial class ComposeSettingsTests
         var compose = await ComposeFile.ReadAsync(file, [.. ComposeFile.OfEarlierReleases, ("SECURITY", security), ("SETTINGS", folder)]);
 
         Assert.Equal(compose.Gateways, compose.Services.Values.Where(s => s.Environment.ContainsKey("Operators__Scopes")));
-        Assert.Equal(compose.Silos, compose.Services.Values.Where(s => s.Environment.ContainsKey("Strong__SiteGrace")));
+        // The job that creates the groups takes the silos' service id.
+        Assert.Equal(
+            compose.Services.Values.Where(s => s.Name == "ownership").Concat(compose.Silos),
+            compose.Services.Values.Where(s => s.Environment.ContainsKey("Strong__SiteGrace")));
         Assert.All(compose.Gateways, gateway => Assert.Equal(
             gateway.Name == "gateway-a" ? "https://a.example/" : "https://all.example/", gateway.Environment["Operators__ConsoleUrl"]));
         Assert.All(compose.Silos, silo => Assert.Equal(

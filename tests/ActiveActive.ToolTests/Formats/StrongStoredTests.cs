@@ -52,7 +52,7 @@ public sealed class StrongStoredTests(PrivateRedis redis) : IClassFixture<Privat
             await content.WriteAsync(captured);
             var page = (await cells.ReadChangesAsync(Group, StoredBy, 0, Cancelled))!;
             var (source, copy) = (page.Source, page.Source.Copy!);
-            return $"{await DescribeAsync(store)}; {source.Lineage.Text} {source.IsSound} {copy.Id} {copy.Cursor} {copy.Reach}; "
+            return $"{await DescribeAsync(store, StoredBy)}; {source.Lineage.Text} {source.IsSound} {copy.Id} {copy.Cursor} {copy.Reach}; "
                 + $"{string.Join(' ', page.Cells.Select(cell => cell.Name))}; {page.Batches.Single().Place}";
         }
     }
@@ -84,18 +84,19 @@ public sealed class StrongStoredTests(PrivateRedis redis) : IClassFixture<Privat
         var restore = await StrongRestore.BeginAsync(store, arbiter, BackedUpGroup.Site, reader.Header, TimeProvider.System, Cancelled);
         await foreach (var record in reader.ReadAsync(Cancelled)) await restore.WriteAsync(record, Cancelled);
         await restore.FinishAsync([BackedUpGroup.Site], Cancelled);
-        await store.ExecuteAsync(Group, Request(StoreRequestKind.Fence), Cancelled);
-        return await DescribeAsync(store);
+        var next = StoredBy with { Epoch = new SiteChanges((await arbiter.ViewAsync(Cancelled)).Listing).Groups.Single().Epoch.Next };
+        await store.ExecuteAsync(Group, Request(StoreRequestKind.Fence) with { Epoch = next.Epoch }, Cancelled);
+        return await DescribeAsync(store, next);
     }
 
-    private static async Task<string> DescribeAsync(DurableStrongStore store)
+    private static async Task<string> DescribeAsync(DurableStrongStore store, StoreHolder holder)
     {
         var (x, y, gone) = (await ReadAsync("stock/x"), await ReadAsync("stock/y"), await ReadAsync("gone"));
-        var records = (await ((ICellStore)store).ReadRecordsAsync(Group, StoredBy, [ResultRecord.Key], Cancelled))!;
+        var records = (await ((ICellStore)store).ReadRecordsAsync(Group, holder, [ResultRecord.Key], Cancelled))!;
         var result = records.Select(r => r.Value).Concat(x.Results.Select(r => r.Value)).Single();
         return $"{x.Place} {Text(x.State)} {Text(result[8..])}; {y.Place} {Text(y.State)}; {Text(gone.State)}";
 
-        async Task<StoredCell> ReadAsync(string name) => (await store.ReadCellAsync(Group, StoredBy, name, Cancelled))!;
+        async Task<StoredCell> ReadAsync(string name) => (await store.ReadCellAsync(Group, holder, name, Cancelled))!;
     }
 
     private static StoreRequest Request(StoreRequestKind kind) =>

@@ -46,9 +46,8 @@ public sealed class ChangedSharingTests : IAsyncDisposable
         await using var sites = await StartAsync();
         sites.A.Settings["Sharing:Import"] = sites.B.Settings["Sharing:Import"] = "None";
         await sites.DeployAsync();
-        sites.A.Settings["Sharing:Default"] = sites.B.Settings["Sharing:Default"] = "SiteLocal";
 
-        await DeployAsync<AsImportingReplicated>(sites);
+        await StopSharingAsync(sites, typeof(AsImportingReplicated));
 
         // Under that setting the shared grain would not have had the provider's state either.
         Assert.Equal(["(True, 6)", "(False, 0)"], [await ReadAsync(sites, "written"), await ReadAsync(sites, "untouched")]);
@@ -60,8 +59,7 @@ public sealed class ChangedSharingTests : IAsyncDisposable
         using var log = new TestLog();
         await using var sites = await StartAsync(log);
 
-        sites.A.Settings["Sharing:Default"] = sites.B.Settings["Sharing:Default"] = "SiteLocal";
-        await DeployAsync<AsPersistent>(sites);
+        await StopSharingAsync(sites, typeof(AsPersistent));
         Assert.Contains($"'sheet' of {typeof(AsPersistent)} was shared and no longer is", log.ToString(), StringComparison.Ordinal);
 
         await DeployAsync<AsImportingStrong>(sites);
@@ -80,8 +78,7 @@ public sealed class ChangedSharingTests : IAsyncDisposable
         using var log = new TestLog();
         await using var sites = await StartAsync(log);
 
-        (_release, sites.A.Settings["Sharing:Default"], sites.B.Settings["Sharing:Default"]) = (next, "SiteLocal", "SiteLocal");
-        await sites.DeployAsync();
+        await StopSharingAsync(sites, next);
         Assert.Contains(string.Format(null, error, next), log.ToString(), StringComparison.Ordinal);
 
         await DeployAsync<AsReplicated>(sites);
@@ -105,6 +102,15 @@ public sealed class ChangedSharingTests : IAsyncDisposable
     {
         _release = typeof(TRelease);
         return sites.DeployAsync();
+    }
+
+    /// <summary>Site by site it is refused, since the grains would run twice (O8).</summary>
+    private async Task StopSharingAsync(ScriptedSites sites, Type release)
+    {
+        foreach (var site in new[] { sites.B, sites.A }) await site.StopAsync(TestContext.Current.CancellationToken);
+        (_release, sites.A.Settings["Sharing:Default"], sites.B.Settings["Sharing:Default"]) = (release, "SiteLocal", "SiteLocal");
+        foreach (var site in new[] { sites.A, sites.B }) await site.StartAsync(TestContext.Current.CancellationToken);
+        await sites.OwnerAsync();
     }
 
     /// <summary>The old database is Redis in site b, with a serializer of the application.</summary>
