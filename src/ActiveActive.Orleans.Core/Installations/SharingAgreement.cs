@@ -17,6 +17,7 @@ internal sealed partial class SharingAgreement(
 {
     private const string Shared = "shared";
     private const string PerSite = "per-site";
+    private const string Neither = "other";
     private const string Remedy = "give all sites the same grain classes and section Sharing; to change those, stop every site first";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
@@ -36,7 +37,7 @@ internal sealed partial class SharingAgreement(
         {
             GrainActivations.Single => Shared,
             GrainActivations.Split or GrainActivations.SiteLocal => PerSite,
-            _ => "other",
+            _ => Neither,
         });
 
     public static void AddTo(IServiceCollection services) => services.AddSingleton<SharingAgreement>()
@@ -83,7 +84,7 @@ internal sealed partial class SharingAgreement(
     {
         try
         {
-            if (!_isRecorded) await _notes.ExchangeSharingAsync(settings.Site, Own, cancellationToken);
+            if (!_isRecorded) await RecordAsync(cancellationToken);
             _isRecorded = true;
             var found = new List<Concern>();
             foreach (var peer in peers)
@@ -101,6 +102,13 @@ internal sealed partial class SharingAgreement(
         {
             LogPutOff(logger, error.Message);
         }
+    }
+
+    /// <summary>A type that an earlier release had may come back in any way.</summary>
+    private async Task RecordAsync(CancellationToken cancellationToken)
+    {
+        var gone = (await _notes.ExchangeSharingAsync(settings.Site, Own, cancellationToken)).Keys.Except(Own.Keys);
+        await _notes.ExchangeSharingAsync(settings.Site, gone.ToDictionary(type => type, _ => Neither), cancellationToken);
     }
 
     /// <summary>A grain type that is one way there and another here; null if there is none.</summary>

@@ -107,9 +107,9 @@ public sealed class ChangedSharingTests : IAsyncDisposable
     /// <summary>Site by site it is refused, since the grains would run twice (O8).</summary>
     private async Task StopSharingAsync(ScriptedSites sites, Type release)
     {
-        foreach (var site in new[] { sites.B, sites.A }) await site.StopAsync(TestContext.Current.CancellationToken);
+        foreach (var site in new[] { sites.A, sites.B }) await site.StopAsync(TestContext.Current.CancellationToken);
         (_release, sites.A.Settings["Sharing:Default"], sites.B.Settings["Sharing:Default"]) = (release, "SiteLocal", "SiteLocal");
-        foreach (var site in new[] { sites.A, sites.B }) await site.StartAsync(TestContext.Current.CancellationToken);
+        await Task.WhenAll(new[] { sites.A, sites.B }.Select(site => site.StartAsync(TestContext.Current.CancellationToken)));
         await sites.OwnerAsync();
     }
 
