@@ -128,7 +128,7 @@ public sealed class ChangedSharingTests : IAsyncDisposable
                 options.ConfigurationOptions.DefaultDatabase = settings.Site.Value == "b" ? 0 : 1;
                 options.GrainStorageSerializer = new Backwards();
             }));
-        });
+        }, ("Strong:PeerSilence", "00:00:03")); // the site that stops last waits this long for the other's store
         var service = sites.B.Services.GetRequiredService<SiloSettings>().Silo.ServiceId;
         await using var old = await ConnectionMultiplexer.ConnectAsync(address);
         foreach (var key in new[] { "written", "cleared", "untouched" })
