@@ -1,0 +1,154 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization.Serializers;
+using Orleans.Storage;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Strong state as an Orleans storage provider (S15). A grain with one activation reaches its own states in its silo; any other code goes
+/// through the holder of the grain's group. Thread-safe.
+/// </summary>
+/// <param name="provider">Its name. That is no part of a state's identity, so it can change.</param>
+/// <param name="forms">Writes and reads the states.</param>
+/// <param name="services">The silo's.</param>
+internal sealed class StrongGrainStorage(string provider, StorageForms forms, IServiceProvider services) : IGrainStorage
+{
+    public StorageForms Forms => forms;
+
+    // Resolved late: much of the silo may depend on its storage.
+    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+
+    private IFormerStorage? Former => field ??= services.GetService<IFormerStorage>();
+
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
+    private IStateRecords?[] Groups => field ??= new IStateRecords?[Runtime.Groups];
+
+    /// <inheritdoc/>
+    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    {
+        var own = OwnActivation(grainId);
+        // A relay has the grain's constructor arguments only for its replicated states.
+        if (own is { IsRelay: true }) return;
+        try
+        {
+            var record = await ReadAsync<T>(own, stateName, grainId);
+            var eTag = record.ETag;
+            Set(grainState, (eTag is null ? New<T>() : forms.Read<T>(record.Bytes, stateName, grainId)) ?? New<T>(), eTag);
+        }
+        catch (ActiveActiveException refusal) when (own is { HasStarted: false })
+        {
+            ActivationLease.Abandon(own.Context, refusal);
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        EncloseAsync(grainId, envelope => WriteAsync(stateName, grainId, grainState, envelope));
+
+    /// <inheritdoc/>
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        EncloseAsync(grainId, envelope => ClearAsync(stateName, grainId, grainState, envelope));
+
+    /// <summary>Writes a state. Only the grain's own activation has anything in the envelope.</summary>
+    public async Task WriteAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope)
+    {
+        holder.ETag = await StoreAsync<T>(state, grain, forms.Encode(holder.State), holder.ETag, envelope);
+        holder.RecordExists = true;
+    }
+
+    /// <summary>Clears it likewise.</summary>
+    public async Task ClearAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope)
+    {
+        await StoreAsync<T>(state, grain, await MarkOfClearedAsync<T>(state, grain), holder.ETag, envelope);
+        Set(holder, New<T>(), eTag: null);
+    }
+
+    /// <summary>What a cleared state leaves in its cell, which may be nothing.</summary>
+    public async Task<byte[]> MarkOfClearedAsync<T>(string state, GrainId grain) =>
+        await MayBeImportedAsync<T>(state, grain) ? StorageForms.Cleared : [];
+
+    /// <summary>The state in a record, or else the provider's, for a caller that imports it in another form; null if none.</summary>
+    public async Task<T?> PeekAsync<T>(string state, GrainId grain, StateRecord record) where T : class =>
+        record.ETag is not null ? forms.Read<T>(record.Bytes, state, grain)
+        : record.Bytes.IsEmpty && Former is not null ? (await Former.ReadAsync<T>(provider, state, grain))?.State : null;
+
+    private static void Set<T>(IGrainState<T> holder, T state, string? eTag)
+    {
+        holder.State = state;
+        holder.ETag = eTag;
+        holder.RecordExists = eTag is not null;
+    }
+
+    private async Task<StateRecord> ReadAsync<T>(StrongActivation? own, string state, GrainId grain)
+    {
+        if (services.GetService<IStateKinds>() is { } kinds) await kinds.RequireSharedAsync(grain, state);
+        var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
+        var record = await records.ReadAsync(cell);
+        if (record.Bytes.IsEmpty && Former is not null
+            && await Runtime.Engine.Windows.ImportAsync(() => Former.ReadAsync<T>(provider, state, grain)) is { } found)
+            record = await records.SeedAsync(cell, forms.Encode(found.State));
+        own?.Records?.Imported.Add(state);
+        return record;
+    }
+
+    private Task EncloseAsync(GrainId grain, Func<Envelope, Task> write)
+    {
+        var own = OwnActivation(grain);
+        own?.RequireTrust();
+        return CommitScope.Of(own?.Context) is { } scope ? scope.WriteAsync(write) : write(Envelope.None);
+    }
+
+    private async Task<string?> StoreAsync<T>(string state, GrainId grain, byte[] bytes, string? eTag, Envelope envelope)
+    {
+        using var span = StateTraces.Begin("strong change", grain, state);
+        var own = OwnActivation(grain);
+        // A writer that has not read must not take a state for new that has yet to be imported.
+        if (string.IsNullOrEmpty(eTag) && own?.Records?.Imported.Contains(state) != true) await ReadAsync<T>(own, state, grain);
+        try
+        {
+            var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
+            var write = records is HeldRecords held ? held.WriteAsync(cell, bytes, eTag, envelope) : records.WriteAsync(cell, bytes, eTag);
+            await CallEffects.OfWrite(write);
+            return await write;
+        }
+        catch (ActiveActiveException error) when (own is not null)
+        {
+            IRefusalLog.Tell(own.Context, error);
+            throw;
+        }
+    }
+
+    /// <summary>Only then does a cleared state have to leave a mark.</summary>
+    private async Task<bool> MayBeImportedAsync<T>(string state, GrainId grain)
+    {
+        try
+        {
+            return Former is not null && (Former.IsUnread(provider) || await Former.ReadAsync<T>(provider, state, grain) is not null);
+        }
+        catch (ActiveActiveException)
+        {
+            return true;
+        }
+    }
+
+    private StrongActivation? OwnActivation(GrainId grain) =>
+        Contexts.GrainContext is { } running && running.GrainId == grain ? running.GetComponent<StrongActivation>() : null;
+
+    private IStateRecords RecordsOf(StrongActivation? own, string state, GrainId grain)
+    {
+        if (own?.Lease is not { } lease)
+        {
+            services.GetRequiredService<ProviderClaims>().Claim(grain, state, provider);
+            var group = Runtime.GroupOf(grain);
+            return Groups[group.Value] ??= GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), group, Runtime.Groups);
+        }
+
+        if (!own.Providers.TryAdd(state, provider) && own.Providers[state] != provider)
+            throw ProviderClaims.Refusal(grain, state, own.Providers[state], provider);
+        return own.Records ??= new(Runtime.Engine, lease);
+    }
+
+    private T New<T>() => services.GetRequiredService<IActivatorProvider>().GetActivator<T>().Create();
+}

@@ -1,0 +1,15 @@
+namespace ActiveActive.Arbitration;
+
+/// <summary>What a provider stored before strong state stood in for it.</summary>
+internal interface IFormerStorage
+{
+    /// <returns>Null if it has no such state.</returns>
+    /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain);
+
+    /// <summary>Whether it is a database that this silo does not import from, as one with older settings still may.</summary>
+    bool IsUnread(string provider);
+
+    /// <summary>The forms in which strong state keeps a provider's states.</summary>
+    StorageForms FormsOf(string provider);
+}
