@@ -117,6 +117,20 @@ public sealed class StrongSimulationTests
         Assert.Equal(results[0].Digest, StrongSimulation.Run(WithCells(1, Mutant.None)).Digest);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Run_WithGuests_BreaksNoInvariant(bool onlyHandOvers)
+    {
+        ScheduleResult[] results = [.. Enumerable.Range(1, 20)
+            .Select(seed => StrongSimulation.Run(WithGuests(seed, Mutant.None) with { OnlyHandOvers = onlyHandOvers }))];
+
+        Assert.All(results, r => Assert.True(r.Violation is null, $"seed {r.Seed}: {r.Violation}"));
+        Assert.InRange(results.Sum(r => r.Carried), 20, int.MaxValue);
+    }
+
+    private static StrongOptions WithGuests(int seed, Mutant mutant) => new(seed, mutant) { HasGuests = true, SilosPerSite = 3 };
+
     private static StrongOptions WithCells(int seed, Mutant mutant) => new(seed, mutant) { HasCells = true, Groups = 1 };
 
     private static StrongOptions Sleepy(int seed, Mutant mutant) => new(seed, mutant) { OnlyHoldersSleep = true, Groups = 1, Clients = 8 };
@@ -164,6 +178,10 @@ public sealed class StrongSimulationTests
         { Mutant.TakeOverKeepsThirdSiteUnasked, 100 },
         { Mutant.ActivationOutlivesHold, 100 },
         { Mutant.DepartureEndsBeforeHandOver, 100 },
+        { Mutant.SubleaseOutlastsLease, 300 },
+        { Mutant.TwoActivationsAcrossHandOver, 300 },
+        { Mutant.WriteFromPausedSilo, 300 },
+        { Mutant.HandOverWithoutPause, 300 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
@@ -178,6 +196,7 @@ public sealed class StrongSimulationTests
                 Mutant.NoFence => Sleepy(seed, mutant),
                 Mutant.TakeOverUnasked => new StrongOptions(seed, mutant) { TakeOversByHand = true },
                 Mutant.TakeOverKeepsThirdSiteUnasked => new StrongOptions(seed, mutant) { Sites = 3 },
+                >= Mutant.SubleaseOutlastsLease => WithGuests(seed, mutant),
                 >= Mutant.ActivationOutlivesHold => new StrongOptions(seed, mutant) { HasGrains = true },
                 >= Mutant.PatchOnWrongBase => WithCells(seed, mutant),
                 _ => new StrongOptions(seed, mutant) { ArbiterForgets = mutant == Mutant.FenceWithoutNonce },

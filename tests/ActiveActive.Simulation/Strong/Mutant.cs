@@ -94,4 +94,16 @@ public enum Mutant
 
     /// <summary>Grains are let in again once the last has deactivated.</summary>
     DepartureEndsBeforeHandOver,
+
+    /// <summary>A sublease lasts a whole lease from its renewal. This and all below need <see cref="StrongOptions.HasGuests"/>.</summary>
+    SubleaseOutlastsLease,
+
+    /// <summary>A guest keeps an activation although the next holder has admitted another.</summary>
+    TwoActivationsAcrossHandOver,
+
+    /// <summary>The holder takes a write without a look at its roster.</summary>
+    WriteFromPausedSilo,
+
+    /// <summary>A group is handed over when its guests have been told to pause, and not when they have.</summary>
+    HandOverWithoutPause,
 }

@@ -17,4 +17,7 @@ public sealed record ScheduleResult(
 {
     /// <summary>What a schedule with cells has reached, and how often.</summary>
     public IReadOnlyDictionary<CellEvent, int> CellEvents { get; init; } = new Dictionary<CellEvent, int>();
+
+    /// <summary>How many activations have run under more than one holder.</summary>
+    public int Carried { get; init; }
 }

@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Simulation.Strong;
@@ -13,6 +14,10 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
     private readonly Activation[] _grains = [.. Enumerable.Range(0, simulation.Options.Groups).Select(group => new Activation(new(group)))];
     private readonly List<Action> _afterListing = [];
 
+    public SimulatedGuests? Guests { get; } = simulation.Options.HasGuests ? new(simulation, silo) : null;
+
+    public bool IsStopping { get; private set; }
+
     private SiloOwnership Ownership => silo.Ownership;
 
     public void Take(ClientRequest request)
@@ -21,24 +26,40 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
         Decide(request, silo.Now, call with { WorkBegan = _world.Chance(0.5) ? _world.Now - _world.Between(0, 500) : null });
     }
 
+    public void OnStep() => Guests?.Follow(_grains.Select(grain => grain.Admission));
+
     public void OnListed()
     {
         foreach (var call in _afterListing) After(0, call);
         _afterListing.Clear();
     }
 
-    public void HandOver(GroupId group, SiteId site) => Depart([_grains[group.Value]], departure =>
-    {
-        Ownership.HandOver(group, site, silo.Now);
-        When(() => Ownership.Holders.GetValueOrDefault(group)?.Phase != HolderPhase.Draining, departure.End);
-    });
+    public void HandOver(GroupId group, SiteId site) => Move(group, site, () => Ownership.TargetOf(group, site, silo.Now));
 
-    public void Leave() => Depart(_grains, _ => Ownership.Leave(silo.Now));
+    public void RenewEpoch(GroupId group)
+    {
+        if (_grains[group.Value].Admission.Departure is null) Move(group, silo.Site, () => Ownership.Self);
+    }
+
+    public void Leave()
+    {
+        IsStopping = true;
+        Depart(_grains, recalls: false, _ => Ownership.Leave(silo.Now));
+    }
 
     private static void Require(bool holds, string what)
     {
         if (!holds) throw new InvariantBrokenException(what);
     }
+
+    private void Move(GroupId group, SiteId site, Func<SiloIncarnation?> target) =>
+        Depart([_grains[group.Value]], site != silo.Site, departure =>
+    {
+        // The group may have come here only since.
+        if (site == silo.Site || Guests is null || Ownership.RosterOf(group)?.Recall == departure)
+            Ownership.HandOver(group, target(), silo.Now);
+        When(() => Ownership.Holders.GetValueOrDefault(group)?.Phase != HolderPhase.Draining, departure.End);
+    });
 
     private void Decide(ClientRequest request, MonotonicTime came, CallFacts call)
     {
@@ -88,7 +109,7 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
 
     private void Activate(Activation grain)
     {
-        if (grain.Holder is not null || !grain.Admission.TryActivate(Ownership, grain.Id)) return;
+        if (grain.Holder is not null || !grain.Admission.TryActivate(Ownership, grain.Id, silo.Now)) return;
         grain.Holder = Ownership.Holders[grain.Group];
         Require(grain.Holder.Phase != HolderPhase.Draining, $"I15 {grain.Group}: {Ownership.Self} activates a grain as it hands over");
     }
@@ -126,9 +147,13 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
         }));
     }
 
-    private void Depart(Activation[] grains, Action<Departure> handOver) => When(() => grains.All(g => g.Admission.Departure is null), () =>
+    private void Depart(Activation[] grains, bool recalls, Action<Departure> handOver) =>
+        When(() => grains.All(g => g.Admission.Departure is null), () =>
     {
-        var departure = new Departure([.. grains.Select(grain => grain.Admission)], _world.Now, silo.Now, TimeSpan.FromSeconds(5));
+        var departure = new Departure([.. grains.Select(grain => grain.Admission)], _world.Now, silo.Now, TimeSpan.FromSeconds(5))
+        {
+            Recalled = recalls ? [.. grains.Select(grain => Ownership.RosterOf(grain.Group)).OfType<Roster>()] : [],
+        };
         When(() => HasDeactivated(departure, grains), () =>
         {
             if (simulation.Options.Mutant == Mutant.DepartureEndsBeforeHandOver) departure.End();
@@ -143,7 +168,8 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
         Require(step != DepartureStep.Done || active == 0, $"I15 {Ownership.Self} hands over with {active} grains active");
         Require(step != DepartureStep.CutOff || !simulation.Options.OnlyHandOvers, $"I16 {Ownership.Self} cuts {active} grains off");
         foreach (var grain in grains.Where(grain => departure.Releases(grain.Id, isQuiet: grain.Running == 0))) Deactivate(grain);
-        return step != DepartureStep.GoOn;
+        var takesAll = IsStopping || departure.Recalled.Count > 0;
+        return step != DepartureStep.GoOn && !(takesAll && grains.Any(grain => Guests?.CountOf(grain.Group) > 0));
     }
 
     private void After(double mostMilliseconds, Action action) => _world.At(_world.Between(0, mostMilliseconds), () => silo.Run(action));

@@ -33,6 +33,7 @@ internal sealed class SimulatedSilo
             new SiloIncarnation(site, name, $"{name}.{run}"), simulation.Sites, simulation.TimingsOf(site), simulation.Limits)
         {
             AsksToRebalance = simulation.Options.HasGrains,
+            HasSubleases = simulation.Options.HasGuests,
         };
         Grains = simulation.Options.HasGrains ? new(simulation, this) : null;
         _mutations = new ArbiterMutations(simulation, site, name);
@@ -50,6 +51,8 @@ internal sealed class SimulatedSilo
     public SiloOwnership Ownership => _ownership;
 
     public SimulatedGrains? Grains { get; }
+
+    public SimulatedGuests? Guests => Grains?.Guests;
 
     /// <summary>This process's monotonic clock, at this instant.</summary>
     public MonotonicTime Now => new(TimeSpan.FromMicroseconds(_offset + (_rate * _world.Now)));
@@ -184,6 +187,7 @@ internal sealed class SimulatedSilo
 
         action();
         CarryOut();
+        if (IsAlive) Grains?.OnStep();
         _simulation.Invariants.OnProcess();
     }
 
@@ -235,6 +239,9 @@ internal sealed class SimulatedSilo
             case RebalanceGroup wanted:
                 Grains!.HandOver(wanted.Group, Site);
                 break;
+            case RenewEpoch spent:
+                Grains!.RenewEpoch(spent.Group);
+                break;
             case CommitOwnership commit:
                 Commit(commit);
                 FallAsleep();
@@ -251,6 +258,7 @@ internal sealed class SimulatedSilo
                     Cells = _simulation.Cells is null ? null : new(_simulation, this, new(hold.Holder, hold.Holder.OwnStoreIncarnation, 0)),
                 };
                 _simulation.Invariants.OnHold();
+                Guests?.OnHold(hold.Holder);
                 _world.Note("holds", hold.Holder.Group.Value, () => $"{hold.Holder.Group} {_ownership.Self} {hold.Holder.Epoch}");
                 break;
             case IncarnationEnded ended:

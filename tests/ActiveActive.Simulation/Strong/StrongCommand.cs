@@ -33,7 +33,8 @@ internal static class StrongCommand
                 ArbiterForgets = result.GetValue(forgets),
                 HasCells = result.GetValue(cells),
                 Trace = result.GetValue(trace),
-                HasGrains = result.GetValue(grains), OnlyHandOvers = result.GetValue(planned),
+                HasGuests = result.GetValue(grains),
+                OnlyHandOvers = result.GetValue(planned),
             };
             if (!options.Trace) return Run(options, result.GetValue(schedules), result.GetValue(seconds), result.GetValue(workers));
             var outcome = StrongSimulation.Run(options);

@@ -53,7 +53,10 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     public bool HasCells { get; init; }
 
     /// <summary>Calls pass the product's admission, and grains deactivate before a handover.</summary>
-    public bool HasGrains { get; init; }
+    public bool HasGrains { get => field || HasGuests; init; }
+
+    /// <summary>Whether further grains run in any silo of their site.</summary>
+    public bool HasGuests { get; init; }
 
     /// <summary>Nothing fails: groups are handed over, and silos stop one at a time. Then no call may be refused (S12).</summary>
     public bool OnlyHandOvers { get; init; }

@@ -85,6 +85,8 @@ public sealed class StrongSimulation
 
     internal Invariants Invariants { get; }
 
+    internal GuestInvariants Guests => field ??= new(this);
+
     /// <summary>Null unless the schedule has cells.</summary>
     internal CellInvariants? Cells { get; }
 
@@ -132,6 +134,7 @@ public sealed class StrongSimulation
             simulation.Invariants.SetChanges, simulation.World.Digest, simulation.World.Trace)
         {
             CellEvents = simulation.Cells?.Counts ?? [],
+            Carried = simulation.Guests.Carried,
         };
     }
 

@@ -54,7 +54,7 @@ public sealed class AdmissionTests
         GetStuck(departure);
 
         Assert.Equal(ActivationFate.Ends, AtRelay(Later).Fate);
-        Assert.True(_group.TryActivate(_silo.Ownership, Other));
+        Assert.True(_group.TryActivate(_silo.Ownership, Other, _silo.Now));
         Assert.False(departure.Releases(Other, isQuiet: true));
         Assert.Equal(RulingKind.Serve, AtGrain(Later));
         Assert.True(departure.Releases(Other, isQuiet: true));
@@ -84,7 +84,7 @@ public sealed class AdmissionTests
 
         Assert.Equal(DepartureStep.Done, Look(departure, 0));
         Assert.Equal(RulingKind.Wait, AtRelay(Earlier).Kind);
-        Assert.False(_group.TryActivate(_silo.Ownership, Other));
+        Assert.False(_group.TryActivate(_silo.Ownership, Other, _silo.Now));
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class AdmissionTests
 
     private Departure Depart(int active, bool isOptional = false)
     {
-        for (var i = 0; i < active; i++) Assert.True(_group.TryActivate(_silo.Ownership, Leaving));
+        for (var i = 0; i < active; i++) Assert.True(_group.TryActivate(_silo.Ownership, Leaving, _silo.Now));
         return new([_group], Since, _silo.Now, Patience) { IsOptional = isOptional };
     }
 

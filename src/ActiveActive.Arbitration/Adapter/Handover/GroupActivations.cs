@@ -25,7 +25,7 @@ internal sealed class GroupActivations(GroupId id, OwnershipEngine engine)
     /// <inheritdoc cref="GroupAdmission.TryActivate"/>
     public bool TryAdd(StrongActivation activation)
     {
-        lock (engine.Gate) return Admission.TryActivate(engine.Machine, activation.Context.GrainId) && _active.Add(activation);
+        lock (engine.Gate) return Admission.TryActivate(engine.Machine, activation.Context.GrainId, engine.Now) && _active.Add(activation);
     }
 
     public void Remove(StrongActivation activation)

@@ -1,3 +1,5 @@
+using ActiveActive.Arbitration;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>What <see cref="GroupAdmission"/> knows of a call that has reached an activation.</summary>
@@ -54,4 +56,10 @@ internal enum Caller
 /// <param name="WaitsForOthers">Whether it waits for another grain's answer, or has a transaction's lock.</param>
 /// <param name="HasMigrated">Whether it is a relay that another silo has sent here.</param>
 internal readonly record struct ActivationFacts(
-    GroupHolder? Holder, int Running = 0, bool WaitsForOthers = false, bool HasMigrated = false);
+    GroupHolder? Holder, int Running = 0, bool WaitsForOthers = false, bool HasMigrated = false)
+{
+    /// <summary>In place of <see cref="Holder"/> for a grain that is no resident: its sublease, and whom that is from.</summary>
+    public (SubleaseStanding Standing, GroupLocation? From)? Sublease { get; init; }
+
+    public bool IsRelay => Holder is null && Sublease is null;
+}

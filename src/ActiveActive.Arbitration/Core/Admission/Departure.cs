@@ -1,3 +1,5 @@
+using ActiveActive.Arbitration;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
@@ -41,6 +43,26 @@ internal sealed class Departure
 
     public long Since { get; }
 
+    /// <summary>The rosters whose guests deactivate their grains too.</summary>
+    public IReadOnlyList<Roster> Recalled
+    {
+        get;
+        init
+        {
+            field = value;
+            foreach (var roster in value) roster.Recall = this;
+        }
+    } = [];
+
+    /// <summary>Whether it is a guest's part in a recall. The holder decides when that is over.</summary>
+    public bool IsOfGuest { get; init; }
+
+    /// <summary>Whether nothing is let in any more.</summary>
+    public bool IsSealed => _sealedAt is not null;
+
+    /// <summary>The leaving grains that waited for others a moment ago, in any silo.</summary>
+    public IReadOnlyCollection<GrainId> Waiting => _waiting;
+
     /// <summary>Whether the groups stay rather than cut any work off.</summary>
     public bool IsOptional { get; init; }
 
@@ -76,9 +98,9 @@ internal sealed class Departure
     /// <param name="waiting">The leaving grains that wait for others.</param>
     public DepartureStep Look(MonotonicTime now, int remaining, long committed, IEnumerable<GrainId> waiting)
     {
-        var busy = _groups.Sum(group => group.Busy);
-        if (busy == 0) return Seal(now, DepartureStep.Done);
-        if ((remaining, busy).CompareTo(_least) < 0) (_least, _advancedAt) = ((remaining, busy), now);
+        var busy = _groups.Sum(group => group.Busy) + Recalled.Sum(roster => roster.CountAtGuests(now));
+        if (busy == 0 && !IsOfGuest) return Seal(now, DepartureStep.Done);
+        if (busy == 0 || (remaining, busy).CompareTo(_least) < 0) (_least, _advancedAt) = ((remaining, busy), now);
         if (_committed is { } before && before != committed) _wroteAt = now;
         _committed = committed;
         if (_sealedAt is { } at) return now - at < _patience / 2 ? DepartureStep.GoOn : DepartureStep.CutOff;
@@ -88,7 +110,7 @@ internal sealed class Departure
         _isFirm = stalled >= _patience / 2;
 
         // A long call that keeps writing gets longer, but the groups' other callers cannot wait for ever.
-        if (stalled >= _patience && (now - _wroteAt >= _patience / 2 || stalled >= 3 * _patience))
+        if (!IsOfGuest && stalled >= _patience && (now - _wroteAt >= _patience / 2 || stalled >= 3 * _patience))
             // Grains that keep activating each other end once none is let in.
             return Seal(now, remaining == 0 ? DepartureStep.GoOn : DepartureStep.CutOff);
 
@@ -96,13 +118,14 @@ internal sealed class Departure
             if (now - wanted.At >= WantedFor) _wanted.Remove(grain);
 
         // What is let in needs time to leave again.
-        FindStuck(now, _isFirm ? [] : waiting);
+        FindStuck(now, _isFirm ? [] : waiting.Concat(Recalled.SelectMany(roster => roster.Waiting)));
         return DepartureStep.GoOn;
     }
 
     public void End()
     {
         foreach (var group in _groups) group.Departure = null;
+        foreach (var roster in Recalled) roster.Recall = null;
     }
 
     private bool IsEarlier(in CallFacts call) => call.IsOfProtocol || call.WorkBegan < Since;

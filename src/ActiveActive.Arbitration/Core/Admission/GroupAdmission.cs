@@ -1,3 +1,5 @@
+using ActiveActive.Arbitration;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <summary>
@@ -11,6 +13,15 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
     private GroupLocation? _redirect;
+
+    /// <summary>
+    /// A group has two in each silo. One is for its <i>residents</i>, which run only at the holder. The other is for the grains that
+    /// Orleans places, and names the first here.
+    /// </summary>
+    public GroupAdmission? Residents { private get; init; }
+
+    /// <summary>Whether the silo is stopping, and so sends away what it would run as a guest.</summary>
+    public bool IsStopping { get; set; }
 
     /// <summary>Null unless the group is about to leave. Set by the departure.</summary>
     public Departure? Departure { get; set; }
@@ -27,6 +38,8 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     /// <summary>Where the group is, by the listing and the redirects since.</summary>
     public GroupLocation Locate(SiloOwnership silo, MonotonicTime now)
     {
+        if (Residents is not null) return Residents.Locate(silo, now);
+
         // A silo that has left reads the arbiter no more, but its last calls still have to go somewhere.
         var listed = silo.HasEnded && silo.RecordOf(group) is { Holder: { } last } record && last != silo.Self
             ? new(GroupWhereabouts.Elsewhere, last, record.Epoch)
@@ -42,7 +55,8 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
             : location.Holder?.Site;
 
     /// <summary>Whether a grain is created here, which needs an <see cref="OnEnded"/>. If not, a relay takes its place.</summary>
-    public bool TryActivate(SiloOwnership silo, GrainId grain) => Begins(HolderIn(silo) is not null && Departure?.IsWanted(grain) != false);
+    public bool TryActivate(SiloOwnership silo, GrainId grain, MonotonicTime now) =>
+        Begins((HolderIn(silo) is not null || TakesAsGuest(silo, grain, now)) && Departure?.IsWanted(grain) != false);
 
     /// <summary>Whether a reminder may fire. The group waits for <see cref="OnEnded"/>, or its next holder would fire it again.</summary>
     public bool TryBeginTick() => Begins(Departure is null);
@@ -51,10 +65,17 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     public Ruling Decide(SiloOwnership silo, MonotonicTime now, in CallFacts call, in ActivationFacts activation)
     {
-        if (HolderIn(silo) is not { } holder) return Elsewhere(silo, now, call, activation);
+        if (activation.Sublease is (not SubleaseStanding.Lost and var standing, { } from))
+            return UnderSublease(standing, from, call, activation);
+        if (HolderIn(silo) is not { } holder)
+        {
+            if (!activation.IsRelay || Residents is null) return Elsewhere(silo, now, call, activation);
+            if (!call.IsToParticipant) Departure?.Offer(call, now);
+            return TakesAsGuest(silo, call.Grain, now) ? AtRelay(Locate(silo, now), now, call) : Elsewhere(silo, now, call, activation);
+        }
 
         var here = new GroupLocation(GroupWhereabouts.Here, silo.Self, holder.Epoch);
-        if (activation.Holder is null) return AtRelay(here, now, call);
+        if (activation.IsRelay) return AtRelay(here, now, call);
 
         // Another silo may have run the grain between two holds.
         if (activation.Holder != holder) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
@@ -82,6 +103,21 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         return mayRelease || call.Caller == Caller.Client ? new(RulingKind.ServeAside) : Answer(call, RulingKind.Redirect, here);
     }
 
+    private bool TakesAsGuest(SiloOwnership silo, GrainId grain, MonotonicTime now) =>
+        Residents is not null && (!IsStopping || Departure?.IsWanted(grain) == true)
+        && Locate(silo, now).Holder?.Site == silo.Self.Site && silo.SiteHasSubleases(now);
+
+    private Ruling UnderSublease(SubleaseStanding standing, GroupLocation holder, in CallFacts call, in ActivationFacts activation)
+    {
+        if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, holder);
+        if (standing == SubleaseStanding.Valid)
+            return Departure is { } departure ? During(departure, holder, call, activation) : new(RulingKind.Serve);
+
+        // It keeps its place in the queue, unless a gateway would take the silence for a lost call.
+        var left = call.Caller == Caller.Router ? servingWait - call.Waited : LookAgain;
+        return left > TimeSpan.Zero ? new(RulingKind.Wait, Patience: left) : Answer(call, RulingKind.Redirect, holder);
+    }
+
     private Ruling AtRelay(GroupLocation here, MonotonicTime now, in CallFacts call)
     {
         // What the departure waits for may be waiting for this call. A participant has no locks here, or it would not be a relay.
@@ -97,7 +133,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     private Ruling Elsewhere(SiloOwnership silo, MonotonicTime now, in CallFacts call, in ActivationFacts activation)
     {
-        var isRelay = activation.Holder is null;
+        var isRelay = activation.IsRelay;
         var (location, fate) = (Locate(silo, now), isRelay ? ActivationFate.Stays : ActivationFate.Ends);
         var mayAsk = call.Caller != Caller.Nobody && !silo.HasEnded;
         if (location.Holder is not { } owner)

@@ -124,6 +124,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool TakesFormatTwo { get; set; }
 
+    /// <summary>Whether other silos of its site can run the grains of its groups.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool HasSubleases { get; set; }
+
     /// <summary>One bit for each store of its site that the silo can use; null for store 0 alone.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Stores { get; set; }

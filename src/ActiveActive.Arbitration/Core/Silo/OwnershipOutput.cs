@@ -37,3 +37,6 @@ internal sealed record RebalanceGroup(GroupId Group) : OwnershipOutput;
 /// <param name="Reason">Why.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IncarnationEnded(CloseReason Reason) : OwnershipOutput;
+
+/// <summary>A group's roster has grains that will not be given up: deactivate its residents, then hand it to this same silo.</summary>
+internal sealed record RenewEpoch(GroupId Group) : OwnershipOutput;

@@ -25,9 +25,11 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool EndsSession { get; private set; }
 
+    public bool SaysLeaving { get; private set; }
+
     public void RenewSession(string key, ArbiterRevision expected, SessionRecord session)
     {
-        EndsSession = session.IsTombstone;
+        (EndsSession, SaysLeaving) = (session.IsTombstone, session.IsLeaving);
         _keys.Add(key);
         Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(session));
     }

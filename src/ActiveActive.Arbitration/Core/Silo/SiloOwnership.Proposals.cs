@@ -40,12 +40,12 @@ public sealed partial class SiloOwnership
             .All(site => _view.Sessions.Any(s => s.Site == site && s.IsLive(now, _timings))) ? true : null;
 
     /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
-    internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now) =>
+    internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now, Predicate<string>? among = null) =>
         Serves(group, now) && (site == _self.Site || _members.Contains(site)) && _view.Group(group).Record.InSync.Any(m => m.Site == site)
-            ? Candidate(group, site, now) : null;
+            ? Candidate(group, site, now, among) : null;
 
     /// <summary>Whether a silo other than this one is live, in any site.</summary>
-    internal bool HasOtherSilos(MonotonicTime now) => _view.Sessions.Any(s => s.Key != _sessionKey && s.IsLive(now, _timings));
+    internal bool HasOtherSilos(MonotonicTime now) => OtherSilos(now).Any();
 
     /// <summary>The host has not rebalanced a group. The others go first, and its callers get a rest.</summary>
     internal void PutOffRebalancing(GroupId group, MonotonicTime now) => _putOffUntil[group] = now + (6 * _timings.RebalanceAfter);
@@ -56,9 +56,12 @@ public sealed partial class SiloOwnership
     /// <param name="now">The present.</param>
     /// <returns>False when the group is not served here, the site is not in the set, or no live silo is known there; then nothing
     /// changes.</returns>
-    public bool HandOver(GroupId group, SiteId site, MonotonicTime now)
+    public bool HandOver(GroupId group, SiteId site, MonotonicTime now) => HandOver(group, TargetOf(group, site, now), now);
+
+    /// <summary>The same, to what <see cref="TargetOf"/> has chosen or to this silo itself.</summary>
+    internal bool HandOver(GroupId group, SiloIncarnation? target, MonotonicTime now)
     {
-        if (TargetOf(group, site, now) is not { } target) return false;
+        if (target is null || !Serves(group, now)) return false;
         _handOvers[group] = target;
         _holders[group].Drain();
         Propose(now);
@@ -71,7 +74,7 @@ public sealed partial class SiloOwnership
     /// </summary>
     public void Leave(MonotonicTime now)
     {
-        if (!_isLeaving) _leavingSince = now;
+        if (!_isLeaving) (_leavingSince, _isUrgent) = (now, _isUrgent || HasSubleases);
         _isLeaving = true;
         GiveAway(now);
         Propose(now);
@@ -129,13 +132,15 @@ public sealed partial class SiloOwnership
         if (!_hasSession && !MayStart(now)) return;
         var plan = new OwnershipPlan(_nextAttempt + 1, now);
         var isDone = _hasSession
-            && (_isEnding || (_isLeaving && (_isLast ? _holders.Values.All(h => h.IsDrained) : _holders.Count == 0)));
+            && (_isEnding || (_isLeaving && (_isLast ? _holders.Values.All(h => h.IsDrained) : _holders.Count == 0)))
+            && MayEnd(now);
         plan.RenewSession(
             _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent,
             new SessionRecord(_self.Nonce, plan.Attempt, isDone)
             {
                 IsLeaving = _isLeaving && !isDone,
                 TakesFormatTwo = TakesFormatTwo,
+                HasSubleases = HasSubleases,
                 Stores = _stores.Working is not 1 and var stores ? stores : null,
                 Sites = _sites.Count > 2 || _view.Sites?.Known.All(_sites.Contains) == false ? _sites : null,
             });
@@ -207,7 +212,7 @@ public sealed partial class SiloOwnership
             if (record.Holder != _self || record.Epoch != holder.Epoch) continue;
             if (_handOvers.TryGetValue(group, out var target) && holder.IsDrained)
             {
-                plan.ChangeGroup(group, revision, record with { Epoch = record.Epoch.Next, Holder = target });
+                PlanHandOver(plan, group, target, now);
             }
             else if (holder.WantedSet(now) is { } wanted)
             {
@@ -222,7 +227,7 @@ public sealed partial class SiloOwnership
         {
             if (!plan.HasRoom) return;
             var (record, revision) = _view.Group(group);
-            if (_diverged.Contains(group)) continue;
+            if (_diverged.Contains(group) || (!_holders.ContainsKey(group) && !MayRelease(group, now))) continue;
             if (_holders.ContainsKey(group) || plan.Groups.ContainsKey(group) || IsInDoubt(group) || !_stores.CanServe(record))
             {
                 AbandonIfStoreIsLost(plan, group, record, revision);
@@ -342,9 +347,9 @@ public sealed partial class SiloOwnership
         return (rank * _timings.ResendEvery) + (isForeign ? _timings.SiteGrace : TimeSpan.Zero);
     }
 
-    private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now) => _view.Sessions
+    private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now, Predicate<string>? among = null) => _view.Sessions
         .Where(s => s.Site == site && s.Silo != _self.Silo && s.Stays(now, _timings) && s.Reaches(_view.Group(group).Record))
-        .OrderBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
+        .Where(s => among?.Invoke(s.Silo) != false).OrderBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
         .Select(s => new SiloIncarnation(s.Site, s.Silo, s.Record.Nonce)).FirstOrDefault();
 
     private IEnumerable<string> LiveSilos(SiteId site, GroupRecord record, MonotonicTime now) =>

@@ -164,6 +164,7 @@ public sealed partial class SiloOwnership
         if (HasEnded) return;
         if (now >= _deadline) CloseAll(CloseReason.LeaseLapsed);
         TickHolders(now);
+        TickRosters(now);
         ForgetClosed();
         Probe(now);
         Read(now);
@@ -197,6 +198,7 @@ public sealed partial class SiloOwnership
         _readTook = read.IsAvailable ? now - _readAt : _timings.ArbiterTimeout;
         if (!read.IsAvailable) return;
         _view.OnListing(read.Entries, read.Revision, now);
+        _hasListedSinceLeaving |= _leavingAt?.CompareTo(read.Revision) <= 0;
         _members = [.. _sites.Where(IsMember)];
         foreach (var holder in _holders.Values) holder.Belonging = _members;
         ResolveSession();
@@ -244,6 +246,7 @@ public sealed partial class SiloOwnership
         var deadline = plan.SentAt + _timings.HolderSpan;
         if (deadline > _deadline) _deadline = deadline;
         foreach (var (group, record) in plan.Groups) _view.OnOwnWrite(group, record, revision, plan.SentAt);
+        if (plan.SaysLeaving && HasSubleases && _leavingAt is null) (_leavingAt, _isHinted) = (revision, true);
         if (plan.EndsSession) End(CloseReason.HandedOver);
     }
 
@@ -310,6 +313,7 @@ public sealed partial class SiloOwnership
         };
         holder.OnSet(record.InSync, DoubtsAbout(group), now);
         _holders[group] = holder;
+        if (HasSubleases) _rosters[group] = new(holder, _timings, now);
         _output.Add(new HoldGroup(holder));
     }
 

@@ -36,7 +36,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         site == ownSite
             ? await OwnCells!.ExecuteAsync(group, holder, request, cancellationToken).ConfigureAwait(false)
             : StoreCodec.DecodeStanding(await Peer(site)
-                .CallAsync(StrongStoreHandler.Name, StoreCodec.EncodeCells(group, holder, request), deadline, cancellationToken)
+                .CallAsync(StoreTraffic.Requests, StoreCodec.EncodeCells(group, holder, request), deadline, cancellationToken)
                 .ConfigureAwait(false));
 
     public Task<LogReply> ExecuteAsync(SiteId site, GroupId group, StoreRequest request, CancellationToken cancellationToken) =>
@@ -100,7 +100,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         if (site == ownSite) return await own.PrepareAsync(groups, cancellationToken).ConfigureAwait(false);
         await Peer(site).WaitForConnectionAsync(cancellationToken).ConfigureAwait(false);
         var answer = await Peer(site).CallAsync(
-            StrongStoreHandler.Name, StoreCodec.EncodePrepare(groups), TimeSpan.FromSeconds(30), cancellationToken).ConfigureAwait(false);
+            StoreTraffic.Requests, StoreCodec.EncodePrepare(groups), TimeSpan.FromSeconds(30), cancellationToken).ConfigureAwait(false);
         return answer.IsEmpty ? null : Encoding.UTF8.GetString(answer.Span);
     }
 
@@ -127,7 +127,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
             foreach (var part in Parts(page.Cells))
             {
                 var call = StoreCodec.EncodeReceive(group, source with { Incarnation = request.StoreIncarnation }, request.Attempt, part);
-                var answer = await Peer(site).CallAsync(StrongStoreHandler.Name, call, deadline, cancellationToken).ConfigureAwait(false);
+                var answer = await Peer(site).CallAsync(StoreTraffic.Requests, call, deadline, cancellationToken).ConfigureAwait(false);
                 if (answer.Span is not [1] || !onPart()) return null;
             }
 
@@ -212,7 +212,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     /// <summary>Executes a request at another site's store.</summary>
     public async Task<LogReply> CallAsync(
         SiteId site, GroupId group, StoreRequest request, TimeSpan deadline, CancellationToken cancellationToken) => StoreCodec.DecodeReply(
-        await Peer(site).CallAsync(StrongStoreHandler.Name, StoreCodec.EncodeExecute(group, request), deadline, cancellationToken)
+        await Peer(site).CallAsync(StoreTraffic.Requests, StoreCodec.EncodeExecute(group, request), deadline, cancellationToken)
         .ConfigureAwait(false));
 
     /// <summary>Reads from any site's store.</summary>
@@ -220,7 +220,7 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     {
         read = read with { Holder = read.Holder with { Incarnation = member.StoreIncarnation } };
         return member.Site == ownSite ? await read.RunAsync(own, CancellationToken.None).ConfigureAwait(false)
-            : StoreCodec.DecodeFed(await Peer(member.Site).CallAsync(CopyReadHandler.Name, read.Encode(), deadline).ConfigureAwait(false))
+            : StoreCodec.DecodeFed(await Peer(member.Site).CallAsync(StoreTraffic.CopyReads, read.Encode(), deadline).ConfigureAwait(false))
                 .Page;
     }
 
