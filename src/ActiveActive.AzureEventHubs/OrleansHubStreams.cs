@@ -15,7 +15,7 @@ internal sealed class OrleansHubStreams(IServiceCollection registered) : IHubStr
 
     public Func<CancellationToken, Task<string>> NamerOf(string provider, IServiceProvider services)
     {
-        var connect = OrleansStreams.MethodOf(typeof(EventHubOptions), "get_CreateConnection");
+        var connect = OrleansStreams.HubConnections;
         return async cancellationToken =>
         {
             var options = services.GetOptionsByName<EventHubOptions>(provider);

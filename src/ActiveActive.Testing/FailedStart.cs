@@ -10,9 +10,6 @@ namespace ActiveActive.Testing;
 /// <remarks>Register it last, so that it is stopped before the services that those parts use.</remarks>
 internal sealed class FailedStart(Orleans.Runtime.Silo silo) : IHostedService, IAsyncDisposable
 {
-    private static readonly PropertyInfo? Status =
-        typeof(Orleans.Runtime.Silo).GetProperty("SystemStatus", BindingFlags.Instance | BindingFlags.NonPublic);
-
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <remarks>
@@ -21,13 +18,10 @@ internal sealed class FailedStart(Orleans.Runtime.Silo silo) : IHostedService, I
     /// </remarks>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (Status is null || !Equals(Status.GetValue(silo), Named("Starting"))) return;
-        Status.SetValue(silo, Named("Running"));
+        if (!SiloInternals.PretendStarted(silo)) return;
         // A failure here would hide why the start failed.
         await silo.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public ValueTask DisposeAsync() => new(StopAsync(CancellationToken.None));
-
-    private static object? Named(string status) => Status?.PropertyType.GetField(status)?.GetValue(null);
 }

@@ -40,7 +40,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     {
         foreach (var orleans in services.Where(s => s.ServiceType == typeof(ITransactionAgent) && !s.IsKeyedService).ToArray())
         {
-            if (orleans.ImplementationType is not { } type) continue; // ours, which is registered by a factory
+            if (orleans.RegisteredClass() is not { } type) continue; // ours, which is registered by a factory
             services.Remove(orleans);
             services.AddKeyedSingleton(typeof(ITransactionAgent), OrleansAgent, type);
         }
@@ -56,6 +56,9 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     /// <inheritdoc/>
     public async Task<TransactionInfo> StartTransaction(bool readOnly, TimeSpan timeout) =>
         Begin((await _orleans.Value.StartTransaction(readOnly, timeout)).Priority, readOnly);
+
+    /// <summary>Whether <see cref="HasBegun"/> can tell the two agents apart.</summary>
+    public async Task<bool> IsDistinctAsync() => !HasBegun(await _orleans.Value.StartTransaction(readOnly: true, TimeSpan.Zero));
 
     /// <summary>Begins an attempt.</summary>
     /// <param name="priority">When the transaction began. The older one wins a deadlock, so a retry keeps it.</param>

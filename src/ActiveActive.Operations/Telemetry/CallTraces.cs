@@ -15,29 +15,23 @@ internal static class CallTraces
 {
     private const string TraceParent = "traceparent";
 
-    private static readonly string[] OwnLibraries =
-    [
-        "ActiveActive.Abstractions", "ActiveActive.Arbitration", "ActiveActive.EventHubs", "ActiveActive.Orleans",
-        "ActiveActive.Replication", "ActiveActive.Transactions", Packages.Drills,
-    ];
-
     private static readonly ConcurrentDictionary<Type, bool> AreBackground = new();
 
     /// <summary>Wraps what <c>AddActivityPropagation</c> has added, and drops repeats, each of which would make a span.</summary>
     public static void Restrict(IServiceCollection services)
     {
-        Wrap<IOutgoingGrainCallFilter, Outgoing>(services, "ActivityPropagationOutgoingGrainCallFilter", inner => new(inner));
-        Wrap<IIncomingGrainCallFilter, Incoming>(services, "ActivityPropagationIncomingGrainCallFilter", inner => new(inner));
+        Wrap<IOutgoingGrainCallFilter, Outgoing>(services, OrleansRegistrations.OutgoingTraces, inner => new(inner));
+        Wrap<IIncomingGrainCallFilter, Incoming>(services, OrleansRegistrations.IncomingTraces, inner => new(inner));
     }
 
-    private static void Wrap<TFilter, TWrapper>(IServiceCollection services, string name, Func<TFilter, TWrapper> wrap)
+    private static void Wrap<TFilter, TWrapper>(IServiceCollection services, Type orleans, Func<TFilter, TWrapper> wrap)
         where TWrapper : class, TFilter
     {
-        foreach (var added in services.Where(s => s.ServiceType == typeof(TFilter) && s.ImplementationType?.Name == name).ToArray())
+        foreach (var added in services.Where(s => s.ServiceType == typeof(TFilter) && s.RegisteredClass() == orleans).ToArray())
             if (services.Any(s => s.ServiceType == typeof(TWrapper))) services.Remove(added);
             else
             {
-                services.AddSingleton(provider => wrap((TFilter)ActivatorUtilities.CreateInstance(provider, added.ImplementationType!)));
+                services.AddSingleton(provider => wrap((TFilter)ActivatorUtilities.CreateInstance(provider, orleans)));
                 // In its place: the order of filters decides what a span covers.
                 services[services.IndexOf(added)] =
                     ServiceDescriptor.Singleton(typeof(TFilter), provider => provider.GetRequiredService<TWrapper>());
@@ -48,7 +42,7 @@ internal static class CallTraces
     private static bool IsBackground(IGrainCallContext call) => AreBackground.GetOrAdd(call.Request.GetInterfaceType(), static type =>
         type.Name is not ("IRemindable" or nameof(IStrongRemindable))
         && type.Assembly.GetName().Name is { } library
-        && (OwnLibraries.Contains(library)
+        && (OwnCalls.IsOurs(type)
             || library.StartsWith("Orleans.", StringComparison.Ordinal)
             && type.Namespace?.Split('.')[0] == nameof(Orleans)));
 

@@ -27,11 +27,7 @@ public static class ActiveActiveSilo
         var mayHaveMembers = configure is not null || builder.Configuration.GetSection("Orleans:Clustering").Exists();
         var settings = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
         ExplainFailures(settings.Silo.OperationsUrl);
-        // Ahead of ours, the application's filters would also run where a call is only forwarded.
-        var filters = builder.Services.Where(service => service.ServiceType == typeof(IIncomingGrainCallFilter)).ToList();
-        filters.ForEach(filter => builder.Services.Remove(filter));
         builder.AddSilo(settings, TimeProvider.System);
-        filters.ForEach(builder.Services.Add);
         // Several silos of a site may share a machine, so they get no default address.
         OwnAddresses.Keep(builder, otherwise: memory is null ? null : "http://localhost:5000");
         BuiltWebAssets.UseIfNamed(builder);

@@ -70,6 +70,7 @@ internal static class SiloSetup
         StandInJournals.Install(services);
         StandInQueues.Install(services);
         SharedBroadcasts.Install(services);
+        ApplicationBoundary.Arrange(services);
     }
 
     private static OperationsKey? ReadKey(SiloOptions options)
@@ -137,6 +138,8 @@ internal static class SiloSetup
         silo.AddStreamsInMemory(settings);
         Views.StateViews.AddTo(silo.Services);
         SiteCheckup.AddTo(silo);
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HookCheck>();
+        if (settings.Arbiter.Kind.Length > 0) PeerSubscribers.AddTo(silo.Services);
         if (settings.Arbiter.Kind.Length > 0) SharingAgreement.AddTo(silo.Services);
     }
 }

@@ -67,7 +67,7 @@ internal sealed class StartupTasks(
     /// <summary>Whether <c>AddStartupTask</c> registered it.</summary>
     private static bool IsTask(ServiceDescriptor service) =>
         !service.IsKeyedService && service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>)
-        && service.ImplementationFactory?.Method.DeclaringType?.DeclaringType == typeof(SiloBuilderStartupExtensions);
+        && service.Registrar() == typeof(SiloBuilderStartupExtensions);
 
     /// <summary>A task.</summary>
     /// <param name="Create">Creates it.</param>

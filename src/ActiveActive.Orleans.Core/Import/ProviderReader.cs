@@ -77,7 +77,7 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
     private async Task<IGrainState<T>?> ReadStoredAsync<T>(IGrainStorage? storage, FormerState state)
     {
         if (storage is null) return null;
-        var setsRecordExists = storage is StateClassStorage || GrainSharing.IsOrleans(storage.GetType().Assembly);
+        var setsRecordExists = storage is StateClassStorage || OrleansRegistrations.IsOrleans(storage.GetType().Assembly);
         // As Orleans does, since a provider may fill the object that it is given.
         var held = new GrainState<T>(New<T>());
         var (given, before) = (held.State, setsRecordExists ? null : PictureOf(held.State));

@@ -84,7 +84,8 @@ internal sealed partial class SharingAgreement(
     {
         try
         {
-            if (!_isRecorded) await RecordAsync(cancellationToken);
+            // Again and again, since a silo that starts with other classes takes this one's for gone.
+            await (_isRecorded ? _notes.ExchangeSharingAsync(settings.Site, Own, cancellationToken) : RecordAsync(cancellationToken));
             _isRecorded = true;
             var found = new List<Concern>();
             foreach (var peer in peers)

@@ -70,7 +70,7 @@ internal sealed partial class JournalSnapshots(IServiceProvider services, SitePr
     private static string? FindOtherEffects(Type grain)
     {
         var own = new List<Type>();
-        for (var type = grain; !GrainSharing.IsOrleans(type.Assembly); type = type.BaseType!) own.Add(type);
+        for (var type = grain; !OrleansRegistrations.IsOrleans(type.Assembly); type = type.BaseType!) own.Add(type);
         return own.SelectMany(type => type.GetMethods(Own)).Any(method => method.Name == "TransitionState")
             && own.SelectMany(type => type.GetFields(Own)).FirstOrDefault(f => !f.FieldType.IsAssignableTo(typeof(ILogger))) is { } field
                 ? $"its TransitionState could use the field {field.Name}: move that code to Apply methods of the state." : null;
@@ -78,7 +78,7 @@ internal sealed partial class JournalSnapshots(IServiceProvider services, SitePr
 
     private static void AddUsed(Assembly assembly, HashSet<Assembly> found)
     {
-        if (GrainSharing.IsOrleans(assembly) || !found.Add(assembly)) return;
+        if (OrleansRegistrations.IsOrleans(assembly) || !found.Add(assembly)) return;
         foreach (var used in assembly.GetReferencedAssemblies())
         {
             try

@@ -22,10 +22,10 @@ internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IService
         {
             var provider = services[i];
             if (provider.ServiceType != typeof(ILogViewAdaptorFactory)) continue;
-            if (provider is { IsKeyedService: true, KeyedImplementationType: { } type } && IsStorageBased(type))
+            if (provider.IsKeyedService && provider.RegisteredClass() is { } type && IsStorageBased(type))
                 services[i] = ServiceDescriptor.KeyedSingleton<ILogViewAdaptorFactory>(
                     provider.ServiceKey, (silo, _) => new StandInJournals((ILogViewAdaptorFactory)Activator.CreateInstance(type)!, silo));
-            else if (provider.ImplementationFactory is { } find && GrainSharing.IsOrleans(find.Method.Module.Assembly))
+            else if (provider.ImplementationFactory is { } find && OrleansRegistrations.IsOrleans(provider.Registrar()!.Assembly))
                 services[i] = ServiceDescriptor.Singleton(provider.ServiceType, silo => find(silo) ?? new StandInJournals(null, silo));
         }
     }
@@ -53,7 +53,7 @@ internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IService
             || ((grainStorage as StandInStorage)?.For(grainTypeName, services.GrainId) ?? grainStorage) is not StrongGrainStorage strong
             || silo.GetRequiredService<StrongActivations>().Running is not { } activation)
             return provider.MakeLogViewAdaptor(hostGrain, initialState, grainTypeName, grainStorage, services);
-        var cells = new GrainCells(silo.GetRequiredService<StrongStateRuntime>().Engine, activation);
+        var cells = new GrainCells(silo.GetRequiredService<StrongStateRuntime>().Engine, services.GrainId, activation.UseRecords());
         var place = new JournalPlace(grainTypeName, strong, activation, cells, services);
         return provider is LogStorage
             ? new EventJournal<TView, TEvent>(hostGrain, initialState, place, silo.GetRequiredService<JournalSnapshots>())
@@ -62,9 +62,9 @@ internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IService
 
     /// <summary>The default of <c>JournaledGrain</c> is an internal class beside <see cref="StateStorage"/>.</summary>
     private static bool IsStorageBased(Type provider) =>
-        provider == typeof(LogStorage) || provider.Namespace == typeof(StateStorage).Namespace;
+        provider == typeof(LogStorage) || provider == typeof(StateStorage) || provider == StreamInternals.DefaultJournals;
 
     private static ILogViewAdaptorFactory DefaultOf(object grain) =>
-        grain.GetType().GetProperty("DefaultAdaptorFactory", BindingFlags.Instance | BindingFlags.NonPublic)?.GetValue(grain)
-            as ILogViewAdaptorFactory ?? throw new BadProviderConfigException($"{grain.GetType()} has no log-consistency provider.");
+        StreamInternals.DefaultJournalsOf(grain) as ILogViewAdaptorFactory
+            ?? throw new BadProviderConfigException($"{grain.GetType()} has no log-consistency provider.");
 }

@@ -39,14 +39,15 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
     public IEnumerable<string> EventNames => [.. Streams.Select(name => $"stream:{name}"), .. Channels.Select(name => $"broadcast:{name}")];
 
     public IEnumerable<Type> GrainServices =>
-        services.Where(s => s.ServiceType == typeof(IGrainService)).Select(ClassOf).Where(c => !GrainSharing.IsOfRuntime(c)).Distinct();
+        services.Where(s => s.ServiceType == typeof(IGrainService)).Select(s => s.LikelyClass()).Where(c => !GrainSharing.IsOfRuntime(c))
+            .Distinct();
 
     public bool HasReminderService => services.Any(s => s.ServiceType == typeof(IReminderTable));
 
     /// <summary>Whether grains set their reminders through something that is neither Orleans' nor ours.</summary>
     public bool HasOwnReminderRegistry =>
         services.LastOrDefault(s => s.ServiceType == typeof(IReminderRegistry) && !s.IsKeyedService) is { } registry
-        && !GrainSharing.IsOfRuntime(registry.ImplementationFactory?.Method.DeclaringType ?? ClassOf(registry));
+        && !GrainSharing.IsOfRuntime(registry.Registrar() ?? registry.LikelyClass());
 
     public bool HasJobs => services.Any(s => s.ServiceType.Namespace == Jobs);
 
@@ -58,18 +59,6 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         .. GrainServices.SelectMany(GrainSharing.NamesOf), Jobs, Collections, Reminders,
     ];
 
-    /// <summary>Orleans registers closures: that of a provider is generic over its class, that of a grain service holds it.</summary>
-    private static Type ClassOf(ServiceDescriptor service)
-    {
-        var (type, instance, factory) = service.IsKeyedService
-            ? (service.KeyedImplementationType, service.KeyedImplementationInstance, (Delegate?)service.KeyedImplementationFactory)
-            : (service.ImplementationType, service.ImplementationInstance, service.ImplementationFactory);
-        if (factory is null) return type ?? instance!.GetType();
-        if (factory.Target?.GetType() is not { } closure || !GrainSharing.IsOrleans(closure.Assembly)) return factory.Method.ReturnType;
-        return closure.GenericTypeArguments.Concat(closure.GetFields().Select(held => held.GetValue(factory.Target)).OfType<Type>())
-            .FirstOrDefault(service.ServiceType.IsAssignableFrom, factory.Method.ReturnType);
-    }
-
     private IEnumerable<string> NamesOf(string service) => services.Where(s => s.IsKeyedService && s.ServiceType.FullName == service)
         .Select(s => s.ServiceKey).OfType<string>().Distinct().Order(StringComparer.Ordinal);
 
@@ -79,8 +68,8 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         foreach (var provider in services.Where(s => s.ServiceType == typeof(IGrainStorage)))
             if (provider.ServiceKey is string name && !name.StartsWith("aa.", StringComparison.Ordinal))
                 found[name] = settings.Store.Hosting.StorageNames.Contains(name) && !found.ContainsKey(name)
-                    ? null : ClassOf(StandIns.OriginalOf(provider, services)!);
-        found[DeclaredState.ProviderOf(null)] = defaultStorage.Own is { } own ? ClassOf(own) : null;
+                    ? null : StandIns.OriginalOf(provider, services)!.LikelyClass();
+        found[DeclaredState.ProviderOf(null)] = defaultStorage.Own is { } own ? own.LikelyClass() : null;
         return found;
     }
 }

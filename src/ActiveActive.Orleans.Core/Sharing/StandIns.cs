@@ -59,7 +59,7 @@ internal sealed class StandIns
     private static ServiceDescriptor Hide(ServiceDescriptor provider) =>
         (provider.IsKeyedService ? provider.KeyedImplementationInstance : provider.ImplementationInstance) is { } instance
             ? new(typeof(object), provider, instance)
-        : (provider.IsKeyedService ? provider.KeyedImplementationType : provider.ImplementationType) is { } type
+        : provider.RegisteredClass() is { } type
             ? new(type, provider.ServiceKey ?? provider, type, provider.Lifetime)
         : new(
             typeof(object), provider,

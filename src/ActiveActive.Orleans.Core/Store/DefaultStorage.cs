@@ -76,7 +76,7 @@ internal sealed class DefaultStorage : IGrainPropertiesProvider
     private static ServiceDescriptor AsEarlier(ServiceDescriptor theirs) =>
         (theirs.IsKeyedService ? theirs.KeyedImplementationInstance : theirs.ImplementationInstance) is { } instance
             ? new(typeof(IGrainStorage), Earlier, instance)
-        : (theirs.IsKeyedService ? theirs.KeyedImplementationType : theirs.ImplementationType) is { } type
+        : theirs.RegisteredClass() is { } type
             ? new(typeof(IGrainStorage), Earlier, type, ServiceLifetime.Singleton)
         : new(
             typeof(IGrainStorage), Earlier,

@@ -55,7 +55,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private async Task RunAsync()
     {
         // It is no part of the call that has woken it.
-        RequestContext.Clear();
+        HiddenContext.Clear();
         (CallEffects.Current, System.Diagnostics.Activity.Current) = (null, null);
         while (HasWork && !stream.Activation.Lease!.Held.IsClosed)
         {

@@ -81,7 +81,7 @@ internal sealed class HubIntake(
         }
         finally
         {
-            RequestContext.Clear();
+            HiddenContext.Clear();
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class OrderedBroadcasts(IServiceProvider services, StrongActivat
     private readonly CallLines<(GrainId? From, GrainId To)> _lines = new();
 
     /// <inheritdoc/>
-    public GrainInterfaceType Interface { get; } = GrainInterfaceType.Create(SharedBroadcasts.Consumer);
+    public GrainInterfaceType Interface { get; } = GrainInterfaceType.Create(StreamInternals.BroadcastConsumer);
 
     private RedirectedCalls Calls => field ??= services.GetRequiredService<RedirectedCalls>();
 

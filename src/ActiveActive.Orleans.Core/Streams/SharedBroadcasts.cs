@@ -11,9 +11,6 @@ namespace ActiveActive.Silo.Streams;
 /// </summary>
 internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings settings, IServiceProvider services) : IIncomingGrainCallFilter
 {
-    /// <summary>The interface of those calls, which is internal.</summary>
-    public const string Consumer = "Orleans.BroadcastChannel.IBroadcastChannelConsumerExtension";
-
     private const string CopyKey = "aa.broadcast.copy";
 
     private readonly CallLines<(GrainId, SiteId)> _copies = new();
@@ -22,20 +19,16 @@ internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings setting
     public static void Install(IServiceCollection services)
     {
         if (services.Any(s => s.ServiceType == typeof(IBroadcastChannelProvider))
-            && services.All(s => s.ImplementationType != typeof(SharedBroadcasts)))
+            && services.All(s => s.RegisteredClass() != typeof(SharedBroadcasts)))
             services.AddSingleton<IIncomingGrainCallFilter, SharedBroadcasts>().AddSingleton<ICallsToHolder, OrderedBroadcasts>();
     }
 
-    public static string ProviderOf(IInvokable call)
-    {
-        var channel = call.GetArgument(0)!;
-        return (string)channel.GetType().GetField("ProviderName")!.GetValue(channel)!;
-    }
+    public static string ProviderOf(IInvokable call) => StreamInternals.ProviderOfChannel(call.GetArgument(0)!);
 
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.InterfaceName != Consumer || RequestContext.Remove(CopyKey)) return context.Invoke();
+        if (context.InterfaceName != StreamInternals.BroadcastConsumer || RequestContext.Remove(CopyKey)) return context.Invoke();
         var provider = ProviderOf(context.Request);
         // Not awaited: the twin may be in the same place, waiting for this grain's turn.
         if (grains.Of(context.TargetId.Type)?.Activations is GrainActivations.SiteLocal or GrainActivations.Split
@@ -54,7 +47,8 @@ internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings setting
             RequestContext.Set(CopyKey, true);
             await _copies.JoinAsync((grain, site), async () =>
             {
-                var answer = await services.GetRequiredService<SiteLinkCalls>().SendAsync(site, grain, type, request, CallTarget.Observer);
+                var answer =
+                    await services.GetRequiredService<SiteLinkCalls>().SendAsync(site, new(grain, type), request, CallTarget.Observer);
                 if (answer.Exception is { } error) throw error;
             });
         }

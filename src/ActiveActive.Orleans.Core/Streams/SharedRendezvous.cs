@@ -16,7 +16,7 @@ internal class SharedRendezvous : DispatchProxy
 
     public static object Of(IServiceProvider services)
     {
-        var grain = (SharedRendezvous)Create(services.GetRequiredService<OrleansStreams>().Rendezvous, typeof(SharedRendezvous));
+        var grain = (SharedRendezvous)Create(StreamInternals.Rendezvous, typeof(SharedRendezvous));
         grain._silo = (services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<StreamAudience>());
         return grain;
     }

@@ -48,6 +48,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     private (List<Publication> Waiting, Task Done)? _nextCommit;
     private Subscribers _explicit = new(IsImported: false, []);
     private ITimer? _timer;
+    private object? _classes;
     private bool _isSaveDue;
 
     public SharedStreamGrain(
@@ -58,7 +59,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         var provider = streams.Find(id.ProviderName) ?? throw new ConflictException(
             $"silo {settings.Silo.Name} does not share the stream provider '{id.ProviderName}'. "
             + "Give all silos the same providers and section Sharing.");
-        _cells = new(runtime.Engine, activation);
+        _cells = new(runtime.Engine, GrainContext.GrainId, activation.UseRecords());
         _backlog = new(_cells, _deliveries.Values, settings.Streams.MaxBacklogBytes, time);
         _stream = new(
             id, provider, activation, _backlog.Log, orleans, runtime.Engine.Locator, audience, reports, time, SaveSoon,
@@ -89,6 +90,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         // Not one of Orleans' timers, which ignore the site's clock.
         using (ExecutionContext.SuppressFlow())
             _timer = _stream.Time.CreateTimer(_ => GrainContext.Scheduler.QueueAction(() => _ = TidyAsync()), null, TidyEvery, TidyEvery);
+        await _stream.Audience.KnowClassesAsync();
         foreach (var subscriber in _explicit.All) Add(subscriber, isImplicit: false);
         await FindImplicitAsync();
     }
@@ -161,6 +163,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     {
         await Task.Yield(); // lets the calls that have arrived join
         (var waiting, _nextCommit) = (_nextCommit!.Value.Waiting, null);
+        if (_classes != _stream.Audience.Classes) await FindImplicitAsync();
         _stream.Reports.OnAccepted(_stream.Id, await _backlog.AppendAsync(waiting));
         foreach (var delivery in _deliveries.Values.ToArray()) delivery.Wake();
     }
@@ -198,9 +201,10 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         if (_deliveries.Remove(key, out var delivery)) delivery.IsOver = true;
     }
 
-    /// <summary>They change with the grain classes of the site's silos.</summary>
+    /// <summary>They change with the grain classes of the silos.</summary>
     private async Task FindImplicitAsync()
     {
+        _classes = _stream.Audience.Classes;
         var found = await _stream.Audience.FindImplicitAsync(_stream.Provider, _stream.Id);
         foreach (var (key, _) in _deliveries.Where(one => one.Value.IsImplicit).ExceptBy(found.Select(one => one.Key), one => one.Key))
             Remove(key);

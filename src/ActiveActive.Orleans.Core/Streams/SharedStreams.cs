@@ -60,7 +60,7 @@ internal sealed class StandInQueues(IServiceCollection services)
         for (var i = 0; i < services.Count; i++)
         {
             if (services[i] is not { ServiceKey: string name, KeyedImplementationFactory: { } make } provider
-                || provider.ServiceType != typeof(IQueueAdapterFactory) || known.ClassOf(make) is not { } type) continue;
+                || provider.ServiceType != typeof(IQueueAdapterFactory) || known.ClassOf(provider) is not { } type) continue;
             known.Factories[name] = type;
             services[i] = ServiceDescriptor.KeyedSingleton(provider.ServiceType, name, (silo, key) =>
                 silo.GetRequiredService<SharedStreams>().Find(name) is { } shared
@@ -72,9 +72,7 @@ internal sealed class StandInQueues(IServiceCollection services)
             services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, TokensPerSite>());
     }
 
-    /// <summary>Orleans registers a closure over the factory's <c>Create</c>. Calling that to find out could connect.</summary>
-    private Type? ClassOf(Delegate make) => make.Target?.GetType().GetFields().Select(held => held.GetValue(make.Target))
-        .OfType<Delegate>().Select(create => create.Method.ReturnType).FirstOrDefault(type =>
+    private Type? ClassOf(ServiceDescriptor factory) => factory.CreatedClasses().FirstOrDefault(type =>
             Hubs?.IsFactory(type) == true
             || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(MemoryAdapterFactory<>)));
 }

@@ -10,7 +10,7 @@ internal sealed class StandInGrains(IServiceProvider services) : IConfigureGrain
 {
     public static readonly GrainType Rendezvous = GrainType.Create("pubsubrendezvous");
 
-    private static readonly GrainType Queue = GrainType.Create("memorystreamqueue");
+    public static readonly GrainType Queue = GrainType.Create("memorystreamqueue");
 
     private IReadOnlySet<string> Providers => services.GetRequiredService<SharedStreams>().Names;
 

@@ -9,12 +9,22 @@ namespace ActiveActive.Silo.Streams;
 /// <summary>Finds the subscribers that a shared stream has not been told of, and decides where each is called. Thread-safe.</summary>
 internal sealed class StreamAudience(
     SharedGrains grains, SiloSettings settings, OrleansStreams orleans, SiteProviders providers, ProviderReader reader,
-    IFormerStorage former, IGroupOwnership ownership, ISiteList? sites = null)
+    IFormerStorage former, IGroupOwnership ownership, IServiceProvider services, ISiteList? sites = null)
 {
     private static readonly MethodInfo Read =
         typeof(StreamAudience).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
+    /// <summary>Another object whenever the classes of any site have changed.</summary>
+    public object Classes => Subscribers.Current;
+
     public string Site => settings.Site.Value;
+
+    private PeerSubscribers Subscribers => field ??= services.GetRequiredService<PeerSubscribers>();
+
+    private DeployedClasses Deployed => field ??= services.GetRequiredService<DeployedClasses>();
+
+    /// <summary>A silo that has just started must not take the other sites' subscribers for gone.</summary>
+    public Task KnowClassesAsync() => services.GetRequiredService<PeerClasses>().RefreshAsync();
 
     /// <summary>What <see cref="Subscriber.Site"/> is for a consumer that subscribes in this site.</summary>
     public string SiteOf(GrainId consumer) => KindOf(consumer) is GrainActivations.Single or GrainActivations.Workers ? "" : Site;
@@ -22,9 +32,12 @@ internal sealed class StreamAudience(
     /// <summary>Whether each site's twin has its own subscriptions. Those of a replicated grain count for both.</summary>
     public bool IsPerSite(GrainId consumer) => KindOf(consumer) is GrainActivations.SiteLocal or GrainActivations.Split;
 
-    /// <summary>Whether a subscriber exists only in a site that has no silo. The arbiter says so: a cut is not enough.</summary>
+    /// <summary>
+    /// Whether a subscriber exists only in a site that has no silo, or in none. The arbiter says so: a cut is not enough.
+    /// </summary>
     public bool IsDown(Subscriber subscriber) => subscriber.Site.Length > 0 && subscriber.Site != Site && IsPerSite(subscriber.Consumer)
-        && ownership.Snapshot().LiveSites is { } live && live.Contains(settings.Site) && !live.Contains(SiteId.Parse(subscriber.Site));
+        ? ownership.Snapshot().LiveSites is { } live && live.Contains(settings.Site) && !live.Contains(SiteId.Parse(subscriber.Site))
+        : !subscriber.Consumer.IsClient() && Deployed.Find(subscriber.Consumer.Type) is null;
 
     /// <summary>Where a subscriber is called, and where else while that site cannot be reached.</summary>
     public (IAddressable First, IAddressable? Second) ConsumersOf(Subscriber subscriber)
@@ -47,12 +60,13 @@ internal sealed class StreamAudience(
         var state = new FormerState(
             providers.Named(provider.Name) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider.Name,
             "PubSubRendezvousGrain", GrainId.Create(StandInGrains.Rendezvous, stream.ToString()));
-        return await (Task<object?>)Read.MakeGenericMethod(orleans.RendezvousState).Invoke(this, [state])! is { } found
+        return await (Task<object?>)Read.MakeGenericMethod(StreamInternals.RendezvousState).Invoke(this, [state])! is { } found
             ? InEachSite(orleans.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
             : grains.Options.Import == SharingImport.AnySite && providers.IsDatabase(state.Provider) ? [] : null;
     }
 
-    private GrainActivations KindOf(GrainId consumer) => grains.Of(consumer.Type)?.Activations ?? GrainActivations.SiteLocal;
+    private GrainActivations KindOf(GrainId consumer) =>
+        grains.Of(consumer.Type)?.Activations ?? Deployed.Find(consumer.Type)?.ActivationsOf() ?? GrainActivations.SiteLocal;
 
     private Subscriber[] InEachSite(IEnumerable<PubSubSubscriptionState> subscriptions) =>
     [

@@ -7,7 +7,7 @@ namespace ActiveActive.Silo.Streams;
 
 /// <summary>The metrics, findings and log lines of shared streams, and Orleans' diagnostic events. Thread-safe.</summary>
 internal sealed partial class StreamReports(
-    StrongMetrics metrics, Checkup checkup, OrleansStreams orleans, ILocalSiloDetails silo, ILogger<StreamReports> logger)
+    StrongMetrics metrics, Checkup checkup, ILocalSiloDetails silo, ILogger<StreamReports> logger)
 {
     /// <summary>How long events may wait before that is reported: longer than a takeover.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -37,7 +37,8 @@ internal sealed partial class StreamReports(
     public void OnDelivered(QualifiedStreamId stream, Guid id, IAddressable consumer, IBatchContainer batch)
     {
         metrics.StreamEvents(stream.ProviderName, "delivered", (batch as IBatchContainerBatch)?.BatchContainers.Count ?? 1);
-        if (orleans.Diagnostics.IsEnabled()) Emit(new MessageDelivered(stream.ProviderName, stream, id, silo.SiloAddress, consumer, batch));
+        if (StreamInternals.Diagnostics.IsEnabled())
+            Emit(new MessageDelivered(stream.ProviderName, stream, id, silo.SiloAddress, consumer, batch));
     }
 
     public void OnSubscribed(QualifiedStreamId stream, Subscriber who) => Emit(
@@ -53,7 +54,7 @@ internal sealed partial class StreamReports(
     private void Emit(params ReadOnlySpan<StreamingEvent> events)
     {
         foreach (var one in events)
-            if (orleans.Diagnostics.IsEnabled(one.GetType().Name)) orleans.Diagnostics.Write(one.GetType().Name, one);
+            if (StreamInternals.Diagnostics.IsEnabled(one.GetType().Name)) StreamInternals.Diagnostics.Write(one.GetType().Name, one);
     }
 
     [LoggerMessage(1, LogLevel.Error, "Skipped {Count} events of stream {Stream}: {Reason}")]

@@ -10,7 +10,6 @@ namespace ActiveActive.Silo.Streams;
 internal sealed class TokensPerSite(SharedStreams streams, StrongActivations activations, IServiceProvider services)
     : IIncomingGrainCallFilter
 {
-    private const string Consumer = "Orleans.Streams.IStreamConsumerExtension";
     private const int TokenArgument = 3;
 
     private OrleansStreams Orleans => field ??= services.GetRequiredService<OrleansStreams>();
@@ -18,13 +17,14 @@ internal sealed class TokensPerSite(SharedStreams streams, StrongActivations act
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.InterfaceName != Consumer || activations.Of(context.TargetContext) is not { IsRelay: false }) return context.Invoke();
+        if (context.InterfaceName != StreamInternals.Consumer || activations.Of(context.TargetContext) is not { IsRelay: false })
+            return context.Invoke();
         if (context.TargetContext.GetComponent<Tokens>() is not { } tokens) context.TargetContext.SetComponent(tokens = []);
         var agent = new Agent((GuidId)context.Request.GetArgument(0)!, IsOfThisSite: context.SourceId?.IsSystemTarget() == true);
         return context.MethodName switch
         {
-            "GetSequenceToken" => AskAsync(context, tokens, agent),
-            "DeliverBatch" when streams.HasQueuesPerSite(((QualifiedStreamId)context.Request.GetArgument(1)!).ProviderName) =>
+            StreamInternals.AskName => AskAsync(context, tokens, agent),
+            StreamInternals.DeliverName when streams.HasQueuesPerSite(((QualifiedStreamId)context.Request.GetArgument(1)!).ProviderName) =>
                 DeliverAsync(context, tokens, agent),
             _ => context.Invoke(),
         };

@@ -13,7 +13,7 @@ internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger 
 
     /// <summary>Whether the current call asks for a state to be reread.</summary>
     /// <param name="state">Its key in the store.</param>
-    public static bool IsToBeReadAgain(string state) => RequestContext.Get(ReadAgainRequest) as string == state;
+    public static bool IsToBeReadAgain(string state) => HiddenContext.Get(ReadAgainRequest) as string == state;
 
     /// <summary>Makes a grain reread a damaged state, which repairs it.</summary>
     /// <param name="key">The state's key in the store.</param>

@@ -46,7 +46,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     /// <summary>The copy attached to the call that loads a state, which saves asking for it; null if none.</summary>
     /// <param name="state">Its key in the store.</param>
     public static EncodedDelta? CameWithCall(string state) =>
-        RequestContext.Get(ComesWithRequest) is ValueTuple<string, EncodedDelta> came && came.Item1 == state ? came.Item2 : null;
+        HiddenContext.Get(ComesWithRequest) is ValueTuple<string, EncodedDelta> came && came.Item1 == state ? came.Item2 : null;
 
     /// <summary>The other sites' copies of a state, if the local store may lack it.</summary>
     /// <param name="partition">The grain's partition.</param>

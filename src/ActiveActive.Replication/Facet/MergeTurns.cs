@@ -75,7 +75,7 @@ internal sealed partial class MergeTurns(IGrainContext activation, bool isReentr
     {
         _merged = null;
         // It has nothing to do with the call that happens to come next.
-        RequestContext.Clear();
+        HiddenContext.Clear();
         CallEffects.Current = null;
         foreach (var state in merged)
         {

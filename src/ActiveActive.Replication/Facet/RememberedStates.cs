@@ -71,7 +71,7 @@ internal sealed class RememberedStateFilter(RememberedStates states, BothSitesWa
         if (first is null) return context.Invoke();
         // Merges and similar calls expose no state, and their results are confirmed anyway.
         if (context.Request.GetTarget() is ReplicaExtension) return Told(context.Invoke());
-        var bound = RequestContext.Get(ReplicatedCalls.MaxMemoryAge) as TimeSpan?;
+        var bound = HiddenContext.Get(ReplicatedCalls.MaxMemoryAge) as TimeSpan?;
         var (isRecent, turns) = (true, first.Turns);
         for (var state = first; state is not null; state = state.Next)
         {

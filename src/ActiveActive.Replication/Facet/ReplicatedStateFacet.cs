@@ -357,7 +357,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         {
             // The merge may share its write with a local change, whose caller has nothing to do with it.
             using var pump = CapturedContext.Capture();
-            RequestContext.Clear();
+            HiddenContext.Clear();
             CallEffects.Current = null;
             if (_isActive) Memory.Turns?.OnMerged(Name);
             Merged?.Invoke(new StateMerged<T>(before, _replica.State.Value));

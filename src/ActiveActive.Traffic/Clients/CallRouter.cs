@@ -37,6 +37,7 @@ internal sealed class CallRouter(
     public async ValueTask<T?> InvokeAsync<T>(
         GrainReference reference, IInvokable request, InvokeMethodOptions methodOptions, int session, bool ignoresOwner = false)
     {
+        HiddenContext.Show(); // an observer calls as part of its grain's work
         var started = time.GetTimestamp();
         _budget.Call(started / time.TimestampFrequency);
         var shape = _shapes.Of(request);

@@ -22,7 +22,7 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     private readonly Dictionary<SiteId, object> _tables = [];
     private int _sweepAt;
 
-    private object Identity => carrier.GetRequiredService(Find<IClusterClient>("Orleans.LocalClientDetails"));
+    private object Identity => carrier.GetRequiredService(ClientInternals.Details);
 
     /// <summary>Prepares the container of a cluster's client.</summary>
     public void AddTo(IServiceCollection services)
@@ -37,8 +37,7 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     public void Attach(SiteId site, IServiceProvider client)
     {
         _ = client.GetRequiredService<IClusterClient>(); // which makes the table
-        var table = Use(
-            client.GetRequiredService(Find<IClusterClient>("Orleans.OutsideRuntimeClient")), "localObjects", BindingFlags.GetField);
+        var table = ClientInternals.ObserversOf(client);
         lock (_lock)
         {
             _tables[site] = table;
@@ -51,13 +50,11 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     {
         if (obj is GrainReference or IGrainBase || !interfaceType.IsInterface || !interfaceType.IsInstanceOfType(obj))
             throw new ArgumentException($"an observer implements interface {interfaceType}, and is no grain or reference.", nameof(obj));
-        var id = GrainId.Parse($"{Use(Identity, "ClientId", BindingFlags.GetProperty)}+{Guid.NewGuid():N}");
-        var key = Activator.CreateInstance(
-            Find<GrainId>("Orleans.Runtime.ObserverGrainId"), BindingFlags.Instance | BindingFlags.NonPublic, null, [id], null)!;
+        var id = GrainId.Parse($"{ClientInternals.IdInDetails(Identity)}+{Guid.NewGuid():N}");
         lock (_lock)
         {
             if (_observers.Count >= _sweepAt) Sweep();
-            var observer = _observers[id] = new(key, new(obj), new(1));
+            var observer = _observers[id] = new(id, new(obj), new(1));
             foreach (var table in _tables.Values) Register(table, observer);
         }
 
@@ -74,6 +71,7 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     /// <summary>An observer takes one call at a time, which each client ensures only for its own cluster's.</summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {
+        HiddenContext.Hide();
         var turn = context.Request is IRequest request && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
             ? _observers.GetValueOrDefault(context.TargetId)?.Turn : null;
         if (turn is not null) await turn.WaitAsync().ConfigureAwait(false);
@@ -87,20 +85,15 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
         }
     }
 
-    private static Type Find<TNeighbour>(string name) => typeof(TNeighbour).Assembly.GetType(name, throwOnError: true)!;
-
-    private static object Use(object target, string member, BindingFlags how, params object[] arguments) => target.GetType().InvokeMember(
-        member, how | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic, null, target, arguments, culture: null)!;
-
     private static void Register(object table, Observer observer)
     {
-        if (observer.Target.TryGetTarget(out var target)) Use(table, "TryRegister", BindingFlags.InvokeMethod, target, observer.Key);
+        if (observer.Target.TryGetTarget(out var target)) ClientInternals.Register(table, observer.Id, target);
     }
 
     private void Remove(GrainId id)
     {
         if (!_observers.TryRemove(id, out var observer)) return;
-        foreach (var table in _tables.Values) Use(table, "TryDeregister", BindingFlags.InvokeMethod, observer.Key);
+        foreach (var table in _tables.Values) ClientInternals.Deregister(table, observer.Id);
     }
 
     /// <summary>Forgets those that were collected without being deleted.</summary>
@@ -142,5 +135,5 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
         }
     }
 
-    private sealed record Observer(object Key, WeakReference<IGrainObserver> Target, SemaphoreSlim Turn);
+    private sealed record Observer(GrainId Id, WeakReference<IGrainObserver> Target, SemaphoreSlim Turn);
 }

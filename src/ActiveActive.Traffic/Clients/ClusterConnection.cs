@@ -127,7 +127,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 
                 _silos.Attach(services);
                 _current = new ConnectedCluster(
-                    this, services.GetRequiredService<IClusterClient>(), services.GetRequiredService<IGrainReferenceRuntime>(), gateways);
+                    this, services.GetRequiredService<IClusterClient>(), OrleansRegistrations.CallsWith(services, _silos), gateways);
                 LogConnected(_logger, Site);
                 return;
             }
@@ -172,6 +172,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                     _state.Observe(_index, static machine => machine.Disconnected());
             });
             _registration.Configure(client);
+            ClusterFilters.Restrict(client.Services);
             client.AddOutgoingGrainCallFilter(_silos);
         });
         _observers.AddTo(builder.Services);

@@ -36,6 +36,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         var value = options.Value;
         HomeSite = value.HomeSite;
         _state = state;
+        OrleansMembers.Verify(typeof(ClientInternals));
         _carrier = BuildCarrier(value.Clusters.First(c => c.Site == value.HomeSite), loggers);
         _observers = new(_carrier.Services);
         _clusters =
@@ -192,10 +193,11 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
     private static IHost BuildCarrier(ClusterRegistration home, ILoggerFactory loggers)
     {
         var builder = ClientHosts.CreateBuilder(loggers);
-        // The home cluster's configuration brings the application's serializers; its clustering is never used.
+        // The home cluster's configuration brings the application's serializers and filters; its clustering is never used.
         builder.UseOrleansClient(client => home.Configure(client));
         builder.Services.AddSingleton<RoutingRuntime>();
-        builder.Services.AddSingleton<IGrainReferenceRuntime>(services => services.GetRequiredService<RoutingRuntime>());
+        builder.Services.AddSingleton<IGrainReferenceRuntime>(services =>
+            FilteredCalls.Around(services.GetRequiredService<RoutingRuntime>(), services));
         return builder.Build();
     }
 }

@@ -16,18 +16,8 @@ internal sealed class SenderBuckets(object?[] connections)
     /// <summary>In place of a connection: the next one in turn.</summary>
     public static object Next { get; } = new();
 
-    /// <summary>Orleans has no public way to choose a connection, so this reads a private field.</summary>
-    /// <returns>Null if this version of Orleans lacks it.</returns>
-    public static SenderBuckets? Of(IServiceProvider client)
-    {
-        const BindingFlags Any = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
-        var runtime = typeof(IClusterClient).Assembly.GetType("Orleans.OutsideRuntimeClient");
-        var center = runtime?.GetProperty("MessageCenter", Any)?.GetValue(client.GetRequiredService(runtime));
-        return center?.GetType().GetField("grainBuckets", Any)?.GetValue(center) is object?[] table ? new(table) : null;
-    }
-
     /// <summary>The bucket of a grain, as Orleans computes it.</summary>
-    public int IndexOf(GrainId grain) => (int)(((grain.GetHashCode() % (long)_buckets.Length) + _buckets.Length) % _buckets.Length);
+    public int IndexOf(GrainId grain) => ClientInternals.BucketOf(grain, _buckets.Length);
 
     public object? ConnectionOf(int index) => connections[index];
 

@@ -25,8 +25,7 @@ internal sealed partial class SiloRouter(SiteId site, MultiClusterClientOptions 
     public void Attach(IServiceProvider client)
     {
         _types = client.GetRequiredService<GrainPropertiesResolver>();
-        _buckets = SenderBuckets.Of(client);
-        if (_buckets is null) LogUnknownOrleans(logger, site);
+        _buckets = new(ClientInternals.ConnectionsOf(client));
     }
 
     public Task Invoke(IOutgoingGrainCallContext context) => _buckets is { } buckets ? SendAsync(context, buckets) : context.Invoke();
@@ -98,8 +97,4 @@ internal sealed partial class SiloRouter(SiteId site, MultiClusterClientOptions 
 
     [LoggerMessage(EventId = 7, Level = LogLevel.Debug, Message = "a silo of site {Site} did not say which grains it has: {Reason}")]
     private static partial void LogShareUnknown(ILogger logger, SiteId site, string reason);
-
-    [LoggerMessage(EventId = 8, Level = LogLevel.Warning,
-        Message = "with this version of Orleans, calls to site {Site} cannot go straight to their grain's silo: other silos forward them")]
-    private static partial void LogUnknownOrleans(ILogger logger, SiteId site);
 }

@@ -125,7 +125,7 @@ public sealed class DoctorFaultTests
     public async Task Silo_ThatDoesNotAnswer_IsNamed()
     {
         var thawed = new TaskCompletionSource();
-        await using var world = await Examined.StartAsync(silo => silo.AddIncomingGrainCallFilter(async call =>
+        await using var world = await Examined.StartAsync(silo => silo.AddIncomingFault(async call =>
         {
             if (call.Grain is CheckupService) await thawed.Task;
             await call.Invoke();
@@ -140,7 +140,7 @@ public sealed class DoctorFaultTests
     [Fact]
     public async Task Grains_ThatCannotActivateOrRead_AreNamed()
     {
-        await using var world = await Examined.StartAsync(silo => silo.AddIncomingGrainCallFilter(
+        await using var world = await Examined.StartAsync(silo => silo.AddIncomingFault(
             call => call.Grain is LimitedPlain ? throw new SchemaTooNewException($"{call.TargetId}", 2, 1) : call.Invoke()));
         var (grains, next) = (world.Sites.A.Grains, 0);
 

@@ -54,7 +54,7 @@ public sealed class IdleTraceTests
         return TwoSites.StartAsync(
             silo => silo
                 .AddActivityPropagation() // as Orleans' manual tells applications to
-                .AddIncomingGrainCallFilter(Count).AddOutgoingGrainCallFilter(Count)
+                .AddIncomingFault(Count).AddOutgoingFault(Count)
                 // Frequent probes, and nobody is voted out for missing them.
                 .Configure<Orleans.Configuration.ClusterMembershipOptions>(
                     members => (members.ProbeTimeout, members.NumMissedProbesLimit) = (TimeSpan.FromMilliseconds(100), 10_000)),

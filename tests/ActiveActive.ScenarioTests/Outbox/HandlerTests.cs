@@ -41,7 +41,7 @@ public sealed class HandlerTests(LedgerSites fixture) : IClassFixture<LedgerSite
     [Fact]
     public async Task Receipt_StillPreparedWhenTheSiteIsLost_CountsForAllStates()
     {
-        await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddIncomingGrainCallFilter(
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddIncomingFault(
             call => call.MethodName == nameof(ITransactionParticipant.FinishAsync) ? throw new TimeoutException() : call.Invoke()));
         var (to, written) = (sites.B.Grains.Ledger("several"), new Signal());
         Ledgers.Handlers[to.GetGrainId()] = async (line, _, add) =>

@@ -51,7 +51,7 @@ public sealed class TakeOverTests
     [Fact]
     public async Task Transaction_CommittedButNeverToldToItsState_IsDeliveredByTheNextHolder()
     {
-        await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddIncomingGrainCallFilter(
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddIncomingFault(
             call => call.MethodName == nameof(ITransactionParticipant.FinishAsync) ? throw new TimeoutException() : call.Invoke()));
         var to = sites.B.Grains.Ledger("changed");
 

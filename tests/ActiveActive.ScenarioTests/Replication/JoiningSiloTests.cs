@@ -33,7 +33,7 @@ public sealed class JoiningSiloTests
     [InlineData(true)]
     public async Task Lag_OfGrainsThatAnotherSiloShips_CountsFromTheirLatestWrites(bool isFoundBySweep)
     {
-        await using var sites = await JoinedAsync(s => s.A, silo => silo.AddOutgoingGrainCallFilter(call =>
+        await using var sites = await JoinedAsync(s => s.A, silo => silo.AddOutgoingFault(call =>
             isFoundBySweep && call is { Grain: IRelayService, MethodName: nameof(IRelayService.Mark) }
                 ? throw new TimeoutException("the mark is lost") : call.Invoke()));
         await WriteAsync(sites.A, "second");

@@ -3,11 +3,16 @@ using ActiveActive.Simulation.Programs;
 
 namespace ActiveActive.Tests.Simulation;
 
-/// <summary>S12, S26, S27: a small week with a tenth of the bounds. Plain Orleans shows that its count is fair.</summary>
+/// <summary>S12, S26, S27, S30, S31: a small week with a tenth of the bounds. Plain Orleans shows that its count is fair.</summary>
 public sealed class WeekTests
 {
     private static readonly Tree<Chore> Calm = Day(
-        ChoreKind.Calm, new(ChoreKind.Writes, 100, Bytes: 50_000), new(ChoreKind.LongCalls, 500), new(ChoreKind.SlowReminders, 300));
+        ChoreKind.Calm, new(ChoreKind.Writes, 100, Bytes: 50_000), new(ChoreKind.LongCalls, 500), new(ChoreKind.SlowReminders, 300),
+        new(ChoreKind.Placed, 60));
+
+    private static readonly Tree<Chore> Join = Day(ChoreKind.Join, new Chore(ChoreKind.Fields, 300));
+
+    private static readonly Chore[] OfDeploy = [new(ChoreKind.NewClass, 60), new(ChoreKind.NewVersion, 60)];
 
     private static readonly Chore[] Unawaited =
     [
@@ -21,7 +26,9 @@ public sealed class WeekTests
     {
         await using var sites = await SitesWeek.StartAsync(new(LastResort.Limit), isTight: true, isPatient: true);
 
-        await ExpectNoFaultAsync(sites, Calm, Day(ChoreKind.HandOver, Unawaited), Day(ChoreKind.StopSilo, Unawaited));
+        await ExpectNoFaultAsync(
+            sites, Calm, Day(ChoreKind.HandOver, Unawaited), Day(ChoreKind.StopSilo, Unawaited), Join,
+            Day(ChoreKind.Deploy, [.. OfDeploy, .. Unawaited]));
     }
 
     [Fact]
@@ -29,7 +36,8 @@ public sealed class WeekTests
     {
         await using var plain = new PlainWeek();
 
-        await ExpectNoFaultAsync(plain, Day(ChoreKind.Calm, [.. Unawaited.Where(chore => chore.Kind != ChoreKind.Reminders)]));
+        await ExpectNoFaultAsync(
+            plain, Day(ChoreKind.Calm, [.. Unawaited.Where(chore => chore.Kind != ChoreKind.Reminders), new(ChoreKind.Placed, 60)]));
     }
 
     private static Tree<Chore> Day(ChoreKind day, params Chore[] work) =>

@@ -18,7 +18,7 @@ public sealed class SiloRouterTests
     public async Task Calls_OfReplicatedAndStrongGrains_PassNoOtherSilo_AlsoAfterOneHasLeft()
     {
         await using var sites = await TwoSites.StartAsync(
-            silo => silo.AddIncomingGrainCallFilter(CountAsync), new() { Silos = Silos, Settings = { ["Replication:SlowStart"] = "0s" } });
+            silo => silo.AddIncomingFault(CountAsync), new() { Silos = Silos, Settings = { ["Replication:SlowStart"] = "0s" } });
         await using var app = await ConnectAsync(sites);
         var client = app.Services.GetRequiredService<IMultiClusterClient>();
 

@@ -168,7 +168,7 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
         Require(step != DepartureStep.Done || active == 0, $"I15 {Ownership.Self} hands over with {active} grains active");
         Require(step != DepartureStep.CutOff || !simulation.Options.OnlyHandOvers, $"I16 {Ownership.Self} cuts {active} grains off");
         foreach (var grain in grains.Where(grain => departure.Releases(grain.Id, isQuiet: grain.Running == 0))) Deactivate(grain);
-        var takesAll = IsStopping || departure.Recalled.Count > 0;
+        var takesAll = IsStopping || departure.Recalled.Any(roster => roster.Holder.Phase != HolderPhase.Closed);
         return step != DepartureStep.GoOn && !(takesAll && grains.Any(grain => Guests?.CountOf(grain.Group) > 0));
     }
 

@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Tests.Habits;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;
 using Orleans.Configuration;
 
@@ -21,7 +22,8 @@ public sealed class RelayedCallTests(SharedSites shared) : IClassFixture<SharedS
 
     [Fact]
     public void GenericGrain_ArgumentIsInternalToAnotherAssembly_HasARelay() =>
-        Assert.IsAssignableFrom<IDrawer<List<DeclaredState>>>(StrongRelay.Of(typeof(Drawer<List<DeclaredState>>)));
+        Assert.IsAssignableFrom<IDrawer<List<DeclaredState>>>(
+            StrongRelay.Of(typeof(Drawer<List<DeclaredState>>), new(new ServiceCollection())));
 
     [Fact]
     public async Task Call_IsNotAnswered_TimesOutAsInOrleans()

@@ -39,8 +39,8 @@ public sealed class Bank : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Sites = await TwoSites.StartAsync(
-            silo => silo.UseTransactions().AddMemoryGrainStorage("accounts").AddIncomingGrainCallFilter(InvokeAsync)
-                .AddOutgoingGrainCallFilter(call => Outgoing(call))
+            silo => silo.UseTransactions().AddMemoryGrainStorage("accounts").AddIncomingFault(InvokeAsync)
+                .AddOutgoingFault(call => Outgoing(call))
                 .Configure<TransactionalStateOptions>(o => o.LockTimeout = o.LockAcquireTimeout = o.PrepareTimeout = LastResort.Limit),
             _options);
         await MoveAsync(group => group % 2 == 0 ? Sites.A : Sites.B);

@@ -14,7 +14,7 @@ public sealed class UnknownMemberTests(ScriptedSites sites) : IClassFixture<Scri
     {
         var stored = await sites.A.Grains.Script<MovedIn>(ScriptedSites.NewKey()).AskAsync(async g =>
         {
-            var facet = (StrongStateFacet<Sheet>)g.GrainContext.GetComponent<StrongActivation>()!.Find("sheet")!;
+            var facet = (LeasedState<Sheet>)g.GrainContext.GetComponent<StrongActivation>()!.Find("sheet")!;
             await facet.StoreAsync([1, 0, 1, .. """{"count":1,"email":"ann@example.org"}"""u8]);
             await g.Sheet.ReadStateAsync();
 
@@ -22,7 +22,7 @@ public sealed class UnknownMemberTests(ScriptedSites sites) : IClassFixture<Scri
             g.Sheet.State = new Sheet { Count = 2 };
             await g.Sheet.WriteStateAsync();
 
-            return Encoding.UTF8.GetString(facet.Readable().Committed.Span);
+            return Encoding.UTF8.GetString(facet.Readable.Bytes.Span);
         });
 
         Assert.Equal(!isCleared, stored.Contains("ann@example.org", StringComparison.Ordinal));

@@ -14,19 +14,10 @@ internal sealed class ClientLocations
     /// <summary>By client: whether it is here. Completes once the last call that waited for that answer has been sent.</summary>
     private readonly ConcurrentDictionary<GrainId, Task<bool>> _searches = new();
     private readonly Lock _lock = new();
-    private readonly TryLookup _tryLookup;
+    private readonly SiloInternals.TryFindClient _tryLookup;
     private readonly Func<GrainId, ValueTask<List<GrainAddress>>> _lookup;
 
-    public ClientLocations(IServiceProvider services)
-    {
-        var type = typeof(GrainTypeSharedContext).Assembly.GetType("Orleans.Runtime.GrainDirectory.ILocalClientDirectory");
-        if (type?.GetMethod("TryLocalLookup") is not { } tryLookup || type.GetMethod("Lookup") is not { } lookup)
-            throw new StrongStateSetupException("this version of Orleans keeps its clients in another directory.");
-        _tryLookup = tryLookup.CreateDelegate<TryLookup>(services.GetService(type));
-        _lookup = lookup.CreateDelegate<Func<GrainId, ValueTask<List<GrainAddress>>>>(services.GetService(type));
-    }
-
-    private delegate bool TryLookup(GrainId client, out List<GrainAddress>? gateways);
+    public ClientLocations(IServiceProvider services) => (_tryLookup, _lookup) = SiloInternals.ClientDirectory(services);
 
     /// <summary>Whether this silo knows the client to be here, and no earlier call to it is waiting.</summary>
     public bool IsKnownHere(GrainId observer) =>

@@ -17,11 +17,10 @@ namespace ActiveActive.Arbitration;
 /// calls this way: it may be its site's last, which has nowhere to place a relay.
 /// </summary>
 internal sealed class DirectCalls(
-    StrongStateRuntime runtime, SiteLinkCalls link, IEnumerable<IOutgoingGrainCallFilter> filters, IGrainContextAccessor caller,
+    StrongStateRuntime runtime, SiteLinkCalls link,  IGrainContextAccessor caller,
     GrainPropertiesResolver types, OneWayCalls oneWay)
 {
     private readonly ConcurrentDictionary<GrainType, bool> _areStrong = new();
-    private readonly IOutgoingGrainCallFilter[] _filters = [.. filters];
 
     /// <summary>Whether a request may go this way. Orleans cancels a <see cref="GrainCancellationToken"/> only where it sent it.</summary>
     public static bool MayTake(IInvokable request)
@@ -37,19 +36,27 @@ internal sealed class DirectCalls(
     /// <returns>Null if it was not applied and should take the usual path.</returns>
     public async ValueTask<Response?> TryCallAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
     {
+        return ((options & InvokeMethodOptions.OneWay) == 0 || runtime.Stop.HasLeft) && IsStrong(grain.GrainId.Type)
+            ? await TryCallOwnerAsync(grain, request, options).ConfigureAwait(false)
+            : null;
+    }
+
+    /// <summary>The same for any call to a grain that is known to be shared.</summary>
+    public async ValueTask<Response?> TryCallOwnerAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
+    {
         var (isOneWay, hasLeft) = ((options & InvokeMethodOptions.OneWay) != 0, runtime.Stop.HasLeft);
-        if ((isOneWay && !hasLeft) || !IsStrong(grain.GrainId.Type)) return null;
         var group = runtime.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
             || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
             || owner.Site == runtime.Engine.Site) return null;
 
-        var call = new Call(
-            grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [.. _filters, own] : _filters, SendAsync);
+
+        // The request's own filter joins the call to its transaction.
+        var call = new OutgoingCall(grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [own] : [], SendAsync);
         try
         {
             await call.Invoke().ConfigureAwait(false);
-            return call.Response ?? throw new InvalidOperationException($"an outgoing call filter did not invoke {call.MethodName}.");
+            return call.Response;
         }
         catch (NotOwnerException redirect) when (redirect.Group == group && !hasLeft)
         {
@@ -61,13 +68,13 @@ internal sealed class DirectCalls(
         {
             if (isOneWay)
             {
-                oneWay.Keep(grain.GrainId, grain.InterfaceType, request, resent: 0);
+                oneWay.Keep(Addressee.Of(grain), request, resent: 0);
                 return Response.Completed;
             }
 
             try
             {
-                return await link.SendAsync(owner.Site, grain.GrainId, grain.InterfaceType, request).ConfigureAwait(false);
+                return await link.SendAsync(owner.Site, Addressee.Of(grain), request).ConfigureAwait(false);
             }
             catch (SiteUnavailableException)
             {
@@ -84,62 +91,4 @@ internal sealed class DirectCalls(
     private bool IsStrong(GrainType type) => _areStrong.TryGetValue(type, out var isStrong) ? isStrong
         : types.TryGetGrainProperties(type, out var found)
             && _areStrong.GetOrAdd(type, found.HasStrongState());
-
-    /// <summary>
-    /// Runs the outgoing filters as Orleans does: the application's, then the request's own, which joins the call to its transaction.
-    /// </summary>
-    internal sealed class Call(
-        GrainReference grain, IInvokable request, IGrainContext? source, IOutgoingGrainCallFilter[] filters, Func<Task<Response>> send)
-        : IOutgoingGrainCallContext
-    {
-        private int _stage;
-
-        public IInvokable Request => request;
-
-        public object Grain => grain;
-
-        public IGrainContext? SourceContext => source;
-
-        public GrainId? SourceId => source?.GrainId;
-
-        public GrainId TargetId => grain.GrainId;
-
-        public GrainInterfaceType InterfaceType => grain.InterfaceType;
-
-        public string InterfaceName => request.GetInterfaceName();
-
-        public string MethodName => request.GetMethodName();
-
-        public MethodInfo InterfaceMethod => request.GetMethod();
-
-        public Response? Response { get; set; }
-
-        public object? Result
-        {
-            get => Response?.Result;
-            set => Response = Response.FromResult(value);
-        }
-
-        /// <remarks>A filter may call it again, to retry.</remarks>
-        public async Task Invoke()
-        {
-            var stage = _stage++;
-            try
-            {
-                if (stage < filters.Length)
-                {
-                    await filters[stage].Invoke(this);
-                    return;
-                }
-
-                var answer = await send().ConfigureAwait(false);
-                if (answer.Exception is { } error) ExceptionDispatchInfo.Throw(error);
-                Response = answer;
-            }
-            finally
-            {
-                _stage--;
-            }
-        }
-    }
 }

@@ -16,6 +16,13 @@ namespace ActiveActive.Arbitration;
 /// <remarks>A call that is none of these costs three lookups; an outgoing call filter would allocate.</remarks>
 internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations activations) : IGrainReferenceRuntime
 {
+    /// <summary>The key of Orleans' runtime without outgoing filters. Those run around all of ours.</summary>
+    public const string Unfiltered = "aa.unfiltered";
+
+    /// <summary>What a reference calls through.</summary>
+    public static IGrainReferenceRuntime Around(IGrainReferenceRuntime calls, IServiceProvider services) =>
+        FilteredCalls.Around(new NotedCalls(calls, services.GetRequiredService<StrongActivations>()), services);
+
     /// <summary>
     /// Makes references use it. The silo's <see cref="IGrainReferenceRuntime"/> stays Orleans' own, because Orleans' <c>IGrainFactory</c>
     /// accepts no other.
@@ -24,7 +31,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     public static void MakeReferences(IServiceCollection references)
     {
         for (var i = 0; i < references.Count; i++)
-            if (references[i] is { IsKeyedService: false, ImplementationType: { } orleans } made
+            if (references[i] is { IsKeyedService: false } made && made.RegisteredClass() is { } orleans
                 && made.ServiceType == typeof(IGrainReferenceActivatorProvider))
                 references[i] = ServiceDescriptor.Singleton(
                     provider => (IGrainReferenceActivatorProvider)ActivatorUtilities.CreateInstance(new Services(provider), orleans));
@@ -61,6 +68,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     {
         if (!TransactionCalls.IsOfAnyProtocol(request)) CallEffects.Current?.BeginStep();
         var before = CapturedContext.Capture();
+        HiddenContext.Show();
         CallCycles.Forget();
         WorkAge.Forget();
         OwnLocks.Forget();
@@ -74,13 +82,15 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         var turn = CallCycles.Turn.Current;
         var sender = new Sender(
             CallEffects.Current, turn, turn?.Activation ?? activations.Running, TransactionContext.GetTransactionInfo());
-        return (sender == default && request is not TransactionRequestBase) || TransactionCalls.IsOfAnyProtocol(request) ? null : sender;
+        return (sender == default && request is not TransactionRequestBase && !HiddenContext.HasAny)
+            || TransactionCalls.IsOfAnyProtocol(request) ? null : sender;
     }
 
     /// <remarks>What it puts into the request context ends with it.</remarks>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<T?> SendAsync<T>(Sender sender, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        HiddenContext.Show(sender.Activation?.StartingContext);
         var joined = TransactionCalls.Joins(request) ? sender.Attempt : null;
         if (sender.Activation is { } activation) WorkAge.Note(activation.Group.WorkBegan);
         if (sender.Attempt is { } attempt && joined is null) OwnLocks.Note(attempt);
@@ -121,7 +131,8 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     private sealed class Services(IServiceProvider services) : IServiceProvider
     {
         public object? GetService(Type serviceType) =>
-            serviceType == typeof(IGrainReferenceRuntime) ? services.GetRequiredService<NotedCalls>()
+            serviceType == typeof(IGrainReferenceRuntime)
+                ? Around(services.GetRequiredKeyedService<IGrainReferenceRuntime>(Unfiltered), services)
             : serviceType == typeof(IServiceProvider) ? this
             : services.GetService(serviceType);
     }
@@ -136,7 +147,7 @@ internal static class OwnLocks
     private const string Key = "aa.strong.waiting-transaction";
 
     /// <summary>The attempt that waits for the running call; null if none does.</summary>
-    public static Guid? Waiting => RequestContext.Get(Key) as Guid?;
+    public static Guid? Waiting => HiddenContext.Get(Key) as Guid?;
 
     public static void Note(TransactionInfo attempt)
     {

@@ -23,7 +23,7 @@ internal sealed partial class OneWayCalls(
     private OwnershipEngine Engine => runtime.Engine;
 
     /// <summary>The application's outgoing filters have run at the caller. Resolved late, as all that makes references is.</summary>
-    private IGrainReferenceRuntime Orleans => field ??= services.GetRequiredService<OtherSiteCalls>().Unfiltered;
+    private IGrainReferenceRuntime Orleans => field ??= services.GetRequiredKeyedService<IGrainReferenceRuntime>(NotedCalls.Unfiltered);
 
     public bool Keeps(GroupId group)
     {
@@ -31,12 +31,13 @@ internal sealed partial class OneWayCalls(
     }
 
     /// <summary>Takes a call, with the running request context. Never throws.</summary>
-    public void Keep(GrainId grain, GrainInterfaceType interfaceType, IInvokable request, int resent)
+    public void Keep(Addressee target, IInvokable request, int resent)
     {
+        var grain = target.Grain;
         try
         {
             // Orleans clears a request once it is answered, and these bytes also say how much memory it takes.
-            var (group, call) = (runtime.GroupOf(grain), new Kept(grain, link.Encode(grain, interfaceType, request)) { Resent = resent });
+            var (group, call) = (runtime.GroupOf(grain), new Kept(grain, link.Encode(target, request)) { Resent = resent });
             Engine.Waiting.Add(call.Payload.Length, "an owner");
             Interlocked.Increment(ref _count);
             lock (_lines)
@@ -117,8 +118,14 @@ internal sealed partial class OneWayCalls(
         var call = calls.Deserialize(kept.Payload)!;
         foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
         RequestContext.Set(ArrivedCall.ResentKey, kept.Resent);
-        var (grain, request) = (services.GetRequiredService<IGrainFactory>().GetGrain(call.Target, call.Interface), (IRequest)call.Request);
-        Orleans.InvokeMethod((GrainReference)grain, request, request.Options);
+        var (missing, request) = (services.GetRequiredService<MissingClasses>(), (IRequest)call.Request);
+        if (missing.IsMisplaced(call.Addressee))
+        {
+            missing.AskAsync(call.Addressee).Ignore();
+            throw missing.Refusal(call.Addressee);
+        }
+
+        Orleans.InvokeMethod(services.GetRequiredService<VersionedReferences>().To(call.Addressee), request, request.Options);
         return Task.FromResult(Response.Completed);
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.CodeGeneration;
@@ -9,18 +10,13 @@ namespace ActiveActive.Arbitration;
 /// Calls an observer that may be in the other site: a client's object if this cluster does not know the client, and a grain if its id names
 /// that site (<see cref="ObserverIds"/>). So a reference can be nested, passed on and stored.
 /// </summary>
-internal sealed class OtherSiteCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
+internal sealed class OtherSiteCalls(
+    [FromKeyedServices(NotedCalls.Unfiltered)] IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
-    /// <summary>Orleans' runtime without the application's outgoing filters, for calls that have passed them.</summary>
-    public IGrainReferenceRuntime Unfiltered => field ??= (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(
-        services, orleans.GetType(), new List<IOutgoingGrainCallFilter>());
-
     // Resolved late: they depend on the services that make references.
     private ClientLocations Clients => field ??= services.GetRequiredService<ClientLocations>();
 
     private SiteLinkCalls Link => field ??= services.GetRequiredService<SiteLinkCalls>();
-
-    private IOutgoingGrainCallFilter[] Filters => field ??= [.. services.GetServices<IOutgoingGrainCallFilter>()];
 
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -44,15 +40,12 @@ internal sealed class OtherSiteCalls(IGrainReferenceRuntime orleans, IServicePro
 
     private async Task<T?> CallAsync<T>(GrainReference observer, IInvokable request, InvokeMethodOptions options)
     {
-        var call = new DirectCalls.Call(observer, request, services.GetRequiredService<IGrainContextAccessor>().GrainContext, Filters, () =>
-        {
-            var answer = SendAsync(observer, request, options);
-            if ((options & InvokeMethodOptions.OneWay) == 0) return answer;
-            answer.Ignore();
-            return Task.FromResult(Response.Completed);
-        });
-        await call.Invoke();
-        return (T?)call.Result;
+        var answer = SendAsync(observer, request, options);
+        answer.Ignore();
+        if ((options & InvokeMethodOptions.OneWay) != 0) return default;
+        var response = await answer;
+        if (response.Exception is { } error) ExceptionDispatchInfo.Throw(error);
+        return (T?)response.Result;
     }
 
     private Task<Response> SendAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options)
@@ -62,7 +55,7 @@ internal sealed class OtherSiteCalls(IGrainReferenceRuntime orleans, IServicePro
                 observer.GrainId, isHere => isHere ? SendHereAsync(observer, request, options) : SeekAsync(observer, request, options));
         var (site, id) = ObserverIds.Untag(observer.GrainId);
         if (site != services.GetRequiredService<ISiteIdentity>().Site)
-            return Link.SendAsync(site, id, observer.InterfaceType, request, CallTarget.Observer).AsTask();
+            return Link.SendAsync(site, new(id, observer.InterfaceType), request, CallTarget.Observer).AsTask();
         // The state that holds it has been handed over to its site.
         var plain = services.GetRequiredService<IGrainFactory>().GetGrain(id, observer.InterfaceType);
         return SendHereAsync((GrainReference)plain, request, options);
@@ -75,7 +68,7 @@ internal sealed class OtherSiteCalls(IGrainReferenceRuntime orleans, IServicePro
         {
             try
             {
-                var answer = await Link.SendAsync(peer.Site, observer.GrainId, observer.InterfaceType, request, CallTarget.Observer);
+                var answer = await Link.SendAsync(peer.Site, new(observer.GrainId, observer.InterfaceType), request, CallTarget.Observer);
                 if (answer.Exception is not { } error) return answer;
                 if (error is not ClientNotAvailableException && (options & InvokeMethodOptions.OneWay) == 0) return answer;
             }
@@ -91,5 +84,5 @@ internal sealed class OtherSiteCalls(IGrainReferenceRuntime orleans, IServicePro
     }
 
     private async Task<Response> SendHereAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options) =>
-        Response.FromResult(await Unfiltered.InvokeMethodAsync<object>(observer, request, options));
+        Response.FromResult(await orleans.InvokeMethodAsync<object>(observer, request, options));
 }

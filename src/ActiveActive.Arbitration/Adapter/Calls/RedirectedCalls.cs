@@ -16,7 +16,8 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <remarks>A silo that runs a request in-process clears its arguments afterwards, so resending it would make a call with only default
 /// values. The arguments are therefore saved and restored.</remarks>
-internal sealed class RedirectedCalls(IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
+internal sealed class RedirectedCalls(
+    [FromKeyedServices(NotedCalls.Unfiltered)] IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
     // Resolved late: they depend on the services that make references.
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();

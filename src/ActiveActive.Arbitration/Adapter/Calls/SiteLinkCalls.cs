@@ -25,19 +25,19 @@ internal sealed class SiteLinkCalls(
     /// <exception cref="SiteUnavailableException">The site cannot be reached; not applied.</exception>
     /// <exception cref="ActiveActiveException">Its outcome says what became of the call.</exception>
     public ValueTask<Response> SendAsync(
-        SiteId site, GrainId target, GrainInterfaceType interfaceType, IInvokable request, CallTarget kind = CallTarget.SingleInstance) =>
+        SiteId site, Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance) =>
         request is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0
-            ? new(SendOneWayAsync(site, Encode(target, interfaceType, request, kind)))
-            : SendAsync(site, Encode(target, interfaceType, request, kind), DeadlineOf(request), request.GetCancellationToken());
+            ? new(SendOneWayAsync(site, Encode(target, request, kind)))
+            : SendAsync(site, Encode(target, request, kind), DeadlineOf(request), request.GetCancellationToken());
 
     /// <summary>Passes a one-way call on. The response says whether that site has taken it, not whether it has run.</summary>
     public Task<Response> SendOneWayAsync(SiteId site, byte[] payload) => SendAsync(site, payload, Longest, default).AsTask();
 
     /// <summary>A call as it crosses the link, with the running request context.</summary>
-    public byte[] Encode(GrainId target, GrainInterfaceType interfaceType, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
+    public byte[] Encode(Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
     {
         var context = RequestContext.Entries.ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal);
-        return calls.SerializeToArray(new ForwardedCall(target, interfaceType, request, context, kind));
+        return calls.SerializeToArray(new ForwardedCall(target.Grain, target.Interface, request, context, kind, target.Version));
     }
 
     private async ValueTask<Response> SendAsync(SiteId site, byte[] payload, TimeSpan limit, CancellationToken cancellationToken)
@@ -86,7 +86,16 @@ internal sealed record ForwardedCall(
     [property: Id(1)] GrainInterfaceType Interface,
     [property: Id(2)] object Request,
     [property: Id(3)] Dictionary<string, object> Context,
-    [property: Id(4)] CallTarget Kind);
+    [property: Id(4)] CallTarget Kind,
+    [property: Id(5)] ushort? Version = null)
+{
+    public Addressee Addressee => new(Target, Interface, Version);
+}
+
+/// <summary>The part of a <see cref="ForwardedCall"/> that a silo can read without the application's types.</summary>
+[GenerateSerializer, Immutable, Alias("aa.ForwardedHead")]
+internal sealed record ForwardedHead(
+    [property: Id(0)] GrainId Target, [property: Id(1)] GrainInterfaceType Interface, [property: Id(5)] ushort? Version);
 
 /// <summary>Why a call goes to another site.</summary>
 [GenerateSerializer, Alias("aa.CallTarget")]
@@ -110,7 +119,7 @@ internal sealed class SiteLinkCallForwarder(SiteLinkCalls calls) : IStrongCallFo
     {
         try
         {
-            call.Response = await calls.SendAsync(owner.OwnerSite, call.TargetId, call.InterfaceType, call.Request);
+            call.Response = await calls.SendAsync(owner.OwnerSite, Addressee.Of(call), call.Request);
             return true;
         }
         catch (SiteUnavailableException)

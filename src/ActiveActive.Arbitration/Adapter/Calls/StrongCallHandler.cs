@@ -29,22 +29,41 @@ internal sealed partial class StrongCallHandler(
 
     private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
 
-    private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
+    private VersionedReferences References => field ??= services.GetRequiredService<VersionedReferences>();
+
+    private DeployedClasses Classes => field ??= services.GetRequiredService<DeployedClasses>();
 
     private GrainPropertiesResolver Types => field ??= services.GetRequiredService<GrainPropertiesResolver>();
 
     private ObserverIds Observers => field ??= services.GetRequiredService<ObserverIds>();
 
     /// <summary>The application's outgoing filters have run in the caller's site.</summary>
-    private RedirectedCalls Unfiltered => field ??= new(services.GetRequiredService<OtherSiteCalls>().Unfiltered, services);
+    private RedirectedCalls Unfiltered => field ??= services.GetRequiredService<RedirectedCalls>();
 
     /// <inheritdoc/>
-    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
+    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
+        response.Write(await AnswerAsync(request, cancellationToken));
+
+    public async Task<byte[]> AnswerAsync(SiteLinkRequest request, CancellationToken cancellationToken)
     {
         ForwardedCall? call;
-        using (ObserverIds.ReadFrom(request.From)) call = calls.Read(request, "call");
-        if (call?.Request is not IInvokable invokable || Grains.GetGrain(call.Target, call.Interface) is not GrainReference target)
-            throw new InvalidRequestException("payload", "the request is not a grain call.");
+        try
+        {
+            using (ObserverIds.ReadFrom(request.From)) call = calls.Read(request, "call");
+        }
+        catch (InvalidRequestException)
+        {
+            if (services.GetRequiredService<Serializer<ForwardedHead>>().Read(request, "call") is not { Version: not null } head) throw;
+            var unread = new Addressee(head.Target, head.Interface, head.Version);
+            if (Classes.RunsHere(unread)) throw;
+            return await PassOnAsync(request, unread, invokable: null, cancellationToken);
+        }
+
+        if (call?.Request is not IInvokable invokable) throw new InvalidRequestException("payload", "the request is not a grain call.");
+        var addressee = call.Addressee;
+        if (call.Kind == CallTarget.SingleInstance && !Classes.RunsHere(addressee))
+            return await PassOnAsync(request, addressee, invokable, cancellationToken);
+        var target = References.To(addressee);
         foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
         var isOneWay = invokable is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0;
         if (call.Kind != CallTarget.Observer) RequestContext.Set(StrongGroups.NotForwarded, call.Target);
@@ -52,9 +71,29 @@ internal sealed partial class StrongCallHandler(
             if (invokable.GetArgument(i) is CancellationToken)
                 invokable.SetArgument(i, isOneWay ? CancellationToken.None : cancellationToken);
         Observers.TranslateArguments(invokable, request.From, call.Target);
-        var sender = call.Kind == CallTarget.Unstated ? services.GetRequiredService<RedirectedCalls>() : Unfiltered;
-        response.Write(Encode(FindMismatch(call, request.From) is { } refusal
-            ? StrongRefusals.ResponseTo(invokable, refusal) : await AnswerAsync(sender, target, invokable)));
+        var sender = call.Kind == CallTarget.Unstated ? FilteredCalls.Around(Unfiltered, services) : Unfiltered;
+        return Encode(FindMismatch(call, request.From) is { } refusal
+            ? StrongRefusals.ResponseTo(invokable, refusal) : await AnswerAsync(sender, target, invokable));
+    }
+
+    /// <summary>This silo would drop the members of arguments that its version does not know, so the bytes go on as they are.</summary>
+    private async Task<byte[]> PassOnAsync(
+        SiteLinkRequest request, Addressee call, IInvokable? invokable, CancellationToken cancellationToken)
+    {
+        using var passing = Runtime.Stop.Pass();
+
+        // One that was passed on has no sender's name, and goes no further.
+        if (request.FromName is not "" && Array.FindAll(Classes.InSite, silo => Classes.Runs(silo, call)) is [_, ..] able)
+            return await services.GetRequiredService<SiloServices<IDeploymentService>>()
+                .At(able[call.Grain.GetUniformHashCode() % able.Length].Name)
+                .CallAsync(request.From, request.Payload.ToArray(), cancellationToken);
+        var missing = services.GetRequiredService<MissingClasses>();
+        await missing.AskAsync(call);
+        var refusal = Runtime.Engine.Locator.Redirect(Runtime.GroupOf(call.Grain)) is NotOwnerException owner
+            && owner.OwnerSite != Runtime.Site
+            ? owner.BeforeCall()
+            : missing.Refusal(call);
+        return Encode(invokable is null ? Response.FromException(refusal) : StrongRefusals.ResponseTo(invokable, refusal));
     }
 
     /// <summary>The call would run without a lease, on this site's own state. Not a refusal that a gateway would retry here.</summary>
@@ -84,7 +123,7 @@ internal sealed partial class StrongCallHandler(
         }
     }
 
-    private async Task<Response> AnswerAsync(RedirectedCalls sender, GrainReference target, IInvokable invokable)
+    private async Task<Response> AnswerAsync(IGrainReferenceRuntime sender, GrainReference target, IInvokable invokable)
     {
         using var passing = Runtime.Stop.Pass();
         try
@@ -118,7 +157,8 @@ internal sealed partial class StrongCallHandler(
     }
 
     /// <summary>Sends a one-way call to an observer, or tells the other site that it has to look elsewhere.</summary>
-    private Task<Response> NotifyAsync(RedirectedCalls sender, GrainReference target, IInvokable invokable, InvokeMethodOptions options)
+    private Task<Response> NotifyAsync(
+        IGrainReferenceRuntime sender, GrainReference target, IInvokable invokable, InvokeMethodOptions options)
     {
         var clients = services.GetRequiredService<ClientLocations>();
         if (!target.GrainId.IsClient() || clients.IsKnownHere(target.GrainId)) return Send(true);
@@ -135,7 +175,7 @@ internal sealed partial class StrongCallHandler(
 
     /// <summary>Locks that the call acquires are returned with its response.</summary>
     private async Task<Response> JoinAsync(
-        RedirectedCalls sender, GrainReference target, IInvokable invokable, InvokeMethodOptions options, TransactionInfo attempt)
+        IGrainReferenceRuntime sender, GrainReference target, IInvokable invokable, InvokeMethodOptions options, TransactionInfo attempt)
     {
         NotOwnerException? redirect = null;
         var answer = await TransactionScope.RunAsync(services, attempt, async () =>

@@ -31,7 +31,7 @@ internal sealed class StrongIncomingFilter(
 
     /// <summary>A client cancels a call by its message's id, which only this activation knows. Orleans' interface is internal.</summary>
     private static bool IsCancellation(IInvokable request) =>
-        request.GetTarget() is IGrainContext && request.GetInterfaceType().Name == "IGrainCallCancellationExtension";
+        request.GetTarget() is IGrainContext && request.GetInterfaceType() == SiloInternals.CallCancellation;
 
     private static async Task CountAsync(Task call, StrongActivation activation)
     {
@@ -74,7 +74,7 @@ internal sealed class StrongIncomingFilter(
         using var passing = runtime.Stop.Pass();
         var (engine, group) = (runtime.Engine, activation.Group);
         var (facts, began) = (call.ReadFacts() with { IsBehindOthers = redirects.IsBehindOthers(call, group.Id) }, engine.Now);
-        var refusal = FailedActivations.RefusalOf(activation);
+        var refusal = FailedActivations.RefusalOf(activation) ?? (activation.IsRelay ? await redirects.SummonAsync(call) : null);
         while (refusal is null or NotOwnerException)
         {
             var (ruling, changed) =

@@ -5,7 +5,8 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Carries out the rulings on a call that does not run where it has arrived.</summary>
 internal sealed class StrongRedirects(
-    StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders, OneWayCalls oneWay, SharedGrains grains)
+    StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders, OneWayCalls oneWay, SharedGrains grains,
+    MissingClasses missing)
 {
     private OwnershipEngine Engine => runtime.Engine;
 
@@ -50,6 +51,16 @@ internal sealed class StrongRedirects(
         }
     }
 
+    /// <summary>At a relay whose grain would have to run at a holder that lacks its class or version: has the group moved.</summary>
+    /// <returns>The refusal, if that takes longer.</returns>
+    public async ValueTask<ActiveActiveException?> SummonAsync(ArrivedCall call)
+    {
+        var target = Addressee.Of(call.Context);
+        if (!missing.IsMisplaced(target)) return null;
+        await missing.AskAsync(target);
+        return missing.IsMisplaced(target) ? missing.Refusal(target) : null;
+    }
+
     /// <summary>Ends a call as a ruling says.</summary>
     public void Answer(in ArrivedCall call, GroupId group, in Ruling ruling)
     {
@@ -73,7 +84,7 @@ internal sealed class StrongRedirects(
         if (refusal is not NotOwnerException) Engine.Metrics.Refused(1);
         if (call.Caller == Caller.Nobody && CallEffects.InvitesRetry(refusal)) Keep(call);
         else if (call.Request is not TransactionRequestBase { TransactionInfo: { } attempt })
-            throw runtime.BeforeCall(context.TargetId, told);
+            throw Addressee.Of(context) is var target && missing.IsMisplaced(target) ? told : runtime.BeforeCall(context.TargetId, told);
         else context.Response = StrongRefusals.ResponseTo(
             call.Request, refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, told));
     }
@@ -83,7 +94,7 @@ internal sealed class StrongRedirects(
 
     private void Keep(in ArrivedCall call)
     {
-        oneWay.Keep(call.Context.TargetId, call.Context.InterfaceType, call.Request, call.Resent);
+        oneWay.Keep(Addressee.Of(call.Context), call.Request, call.Resent);
         call.Context.Result = null;
     }
 }

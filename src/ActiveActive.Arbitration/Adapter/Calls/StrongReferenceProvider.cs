@@ -32,7 +32,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
             var model = ordinary.CreateReference(GrainId.Create(grainType, "0"));
             activator = grainType == ObserverIds.Tagged || (grainType.IsClient() && model is IGrainObserver)
                 ? Through(services.GetRequiredService<OtherSiteCalls>(), model, options)
-                : isOnHolder ? Through(ToHolder(interfaceType), model, options) : ordinary;
+                : isOnHolder ? Through(ToHolder(grainType, interfaceType), model, options) : ordinary;
             if (model is IGrainObserver) activator = new Adopting(activator, services.GetRequiredService<ObserverIds>());
             return activator != ordinary;
         }
@@ -53,16 +53,19 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
         return found.HasStrongState();
     }
 
-    private IGrainReferenceRuntime ToHolder(GrainInterfaceType interfaceType) =>
-        services.GetServices<ICallsToHolder>().FirstOrDefault(calls => calls.Interface == interfaceType)
-        ?? (IGrainReferenceRuntime)services.GetRequiredService<RedirectedCalls>();
+    private IGrainReferenceRuntime ToHolder(GrainType grainType, GrainInterfaceType interfaceType)
+    {
+        var calls = services.GetServices<ICallsToHolder>().FirstOrDefault(own => own.Interface == interfaceType)
+            ?? (IGrainReferenceRuntime)services.GetRequiredService<RedirectedCalls>();
+        return services.GetRequiredService<DeployedClasses>().HasHere(grainType) ? calls : new AbsentClassCalls(calls, services);
+    }
 
     private Activator Through(IGrainReferenceRuntime calls, GrainReference model, InvokeMethodOptions options) =>
         new(model.GetType(), new GrainReferenceShared(
             model.GrainId.Type,
             model.InterfaceType,
             model.InterfaceVersion,
-            new NotedCalls(calls, services.GetRequiredService<StrongActivations>()),
+            NotedCalls.Around(calls, services),
             options,
             services.GetRequiredService<CodecProvider>(),
             services.GetRequiredService<CopyContextPool>(),
@@ -73,25 +76,11 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
         public GrainReference CreateReference(GrainId grainId) => ids.Adopt(references.CreateReference(grainId));
     }
 
-    private sealed class Activator : IGrainReferenceActivator
+    private sealed class Activator(Type proxy, GrainReferenceShared shared) : IGrainReferenceActivator
     {
-        private readonly GrainReferenceShared _shared;
-        private readonly Func<GrainReferenceShared, IdSpan, GrainReference> _make;
+        private readonly Func<GrainReferenceShared, IdSpan, GrainReference> _make = SiloInternals.FactoryOf(proxy);
 
-        public Activator(Type proxy, GrainReferenceShared shared)
-        {
-            const BindingFlags Any = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
-            var constructor = proxy.GetConstructor(Any, [typeof(GrainReferenceShared), typeof(IdSpan)])
-                ?? throw new StrongStateSetupException(
-                    $"{proxy} lacks the expected grain reference constructor: this version of Orleans generates a different one.");
-            var parameters =
-                (ParameterExpression[])[Expression.Parameter(typeof(GrainReferenceShared)), Expression.Parameter(typeof(IdSpan))];
-            (_shared, _make) =
-                (shared, Expression.Lambda<Func<GrainReferenceShared, IdSpan, GrainReference>>(
-                    Expression.New(constructor, parameters), parameters).Compile());
-        }
-
-        public GrainReference CreateReference(GrainId grainId) => _make(_shared, grainId.Key);
+        public GrainReference CreateReference(GrainId grainId) => _make(shared, grainId.Key);
     }
 }
 

@@ -36,14 +36,16 @@ internal sealed class FarReads(FarSiteRuntime far, IStrongStateCodec codec, ISer
         // Not for the calls that it makes.
         if (RequestContext.Get(FarReadsAttribute.Bound) is not TimeSpan bound || !RequestContext.Remove(FarReadsAttribute.Bound)
             || !far.IsFollowing || (request.Options & InvokeMethodOptions.ReadOnly) == 0 || request is TransactionRequestBase
-            || request.GetTarget() is not StrongRelay || _readers.GetOrAdd(call.TargetId.Type, ReaderOf) is not { } reader) return false;
+            || request.GetTarget() is not StrongRelay || request.GetInterfaceType().IsAssignableTo(typeof(IGrainExtension))
+            || _readers.GetOrAdd(call.TargetId.Type, ReaderOf) is not { } reader) return false;
         if (await ReadAsync(call.TargetId, group, reader, bound) is not { } states) return false;
         var next = 0;
         var grain = reader.Constructor.Invoke(BindingFlags.DoNotWrapExceptions, null,
             [.. reader.Constructor.GetParameters().Select(p => p.IsDefined(typeof(StrongStateAttribute)) ? states[next++] : Service(p))],
             null);
         request.SetTarget(new Target(grain));
-        await new FarCall(call, grain, Filters).Invoke();
+        HiddenContext.Hide();
+        await new IncomingCall(call, grain, grain is IIncomingGrainCallFilter own ? [.. Filters, own] : Filters).Invoke();
         return true;
 
         object? Service(ParameterInfo parameter) => parameter.GetCustomAttribute<FromKeyedServicesAttribute>() is { } keyed

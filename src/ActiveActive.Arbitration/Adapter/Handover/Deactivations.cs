@@ -21,16 +21,17 @@ internal sealed class Deactivations
     private Queue<StrongActivation> _next;
 
     /// <summary>Begins the departure.</summary>
-    public Deactivations(OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, TimeSpan patience, bool isOptional)
+    /// <param name="engine">The silo's.</param>
+    /// <param name="groups">The grains that leave.</param>
+    /// <param name="begin">Makes it for their admissions, under the engine's lock.</param>
+    public Deactivations(OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, Func<GroupAdmission[], Departure> begin)
     {
         (_engine, _groups) = (engine, groups);
         lock (engine.Gate)
         {
-            _departure = new([.. groups.Select(group => group.Admission)], engine.Clock.GetUtcNow().UtcTicks, engine.Now, patience)
-            {
-                IsOptional = isOptional,
-            };
+            _departure = begin([.. groups.Select(group => group.Admission)]);
             _next = new(Active);
+            foreach (var group in groups) group.Sublease.Follow(engine.Now);
         }
 
         _remaining = [.. _next];
@@ -62,7 +63,8 @@ internal sealed class Deactivations
         if (step == DepartureStep.Stay) return false;
 
         // The end of their hold deactivates them.
-        lock (_engine.Gate) Unsaved.AddRange(Active.Select(activation => activation.Context.GrainId));
+        lock (_engine.Gate)
+            Unsaved.AddRange(Active.Select(one => one.Context.GrainId).Concat(_departure.Recalled.SelectMany(one => one.GrainsOfGuests)));
         if (step != DepartureStep.Done) late.CancelAsync().Ignore();
         return true;
     }
@@ -74,7 +76,7 @@ internal sealed class Deactivations
         foreach (var group in _groups)
         {
             group.Wake();
-            if (_engine.Held.ContainsKey(group.Id)) _engine.Locator.TellArrival(group.Id);
+            if (_departure.IsOfGuest || _engine.Held.ContainsKey(group.Id)) _engine.Locator.TellArrival(group.Id);
         }
     });
 
@@ -89,10 +91,20 @@ internal sealed class Deactivations
             // Those that were activated again come last: more of the others may call them.
             if (_next.Count == 0) _next = new(Active.Where(activation => !_begun.Contains(activation)));
 
+            var waiting = _begun.Where(activation => activation.WaitsForOthers).Select(activation => activation.Context.GrainId);
+            if (_departure.IsOfGuest && _groups[0].Sublease.Machine is var sublease)
+            {
+                sublease.Waiting = [];
+                if (sublease.Recall is not { } recall || recall.RecalledSince != _departure.Since
+                    || _groups[0].Admission.IsStopping || _engine.Now >= sublease.KeptUntil)
+                    return DepartureStep.Stay;
+                waiting = (sublease.Waiting = [.. waiting]).Concat(recall.Waiting);
+            }
+
             var before = _departure.Version;
             var step = _departure.Look(
                 _engine.Now, _remaining.Count, _groups.Sum(group => _engine.Held.GetValueOrDefault(group.Id)?.Holder.Committed ?? 0),
-                _begun.Where(activation => activation.WaitsForOthers).Select(activation => activation.Context.GrainId));
+                waiting);
             if (step == DepartureStep.Done) Unsaved.AddRange(_remaining.Where(HasLostItsLease).Select(one => one.Context.GrainId));
             if (_departure.Version != before)
                 foreach (var group in _groups) group.Wake();

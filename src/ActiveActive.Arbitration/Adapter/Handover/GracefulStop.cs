@@ -10,7 +10,8 @@ namespace ActiveActive.Arbitration;
 /// The steps in which a stopping silo finishes its work and gives up its groups (S12). Each goes on while it makes progress; what is left
 /// is <see cref="UnfinishedWork"/>. Thread-safe.
 /// </summary>
-internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOvers handOvers, IServiceProvider services, ILogger logger)
+internal sealed partial class GracefulStop(
+    OwnershipEngine engine, GroupHandOvers handOvers, HolderLink holders, IServiceProvider services, ILogger logger)
 {
     /// <summary>A call that Orleans is passing from a grain to its relay is counted nowhere, so one quiet look proves nothing.</summary>
     private const int QuietLooks = 10;
@@ -89,7 +90,7 @@ internal sealed partial class GracefulStop(OwnershipEngine engine, GroupHandOver
         await WaitAsync(
             () =>
             {
-                var calls = Volatile.Read(ref _passing) + OneWay.Count + engine.Pacer.Waiting;
+                var calls = Volatile.Read(ref _passing) + OneWay.Count + holders.Occupied + engine.Pacer.Waiting;
                 quiet = calls > 0 ? 0 : quiet + 1;
                 return quiet < QuietLooks ? calls + 1 : 0;
             },

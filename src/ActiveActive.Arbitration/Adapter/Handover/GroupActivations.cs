@@ -2,16 +2,20 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>The grains of one group that are active in this silo. Puts their questions to its <see cref="GroupAdmission"/>.</summary>
+/// <summary>
+/// The residents of one group that are active in this silo, or its other grains. Puts their questions to its <see cref="GroupAdmission"/>.
+/// </summary>
 /// <remarks>Thread-safe: it takes the engine's lock, so that no ruling sees half a step.</remarks>
-internal sealed class GroupActivations(GroupId id, OwnershipEngine engine)
+internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission admission, IOwnershipSteps engine)
 {
     private readonly HashSet<StrongActivation> _active = [];
     private TaskCompletionSource? _changed;
 
-    public GroupId Id => id;
+    public GroupId Id => sublease.Id;
 
-    public GroupAdmission Admission { get; } = engine.Locator.AdmissionOf(id);
+    public GroupSublease Sublease => sublease;
+
+    public GroupAdmission Admission => admission;
 
     /// <summary>Without the lock: a departure waits for a call that has just missed its beginning.</summary>
     public bool IsLeaving => Admission.Departure is not null;
@@ -60,14 +64,12 @@ internal sealed class GroupActivations(GroupId id, OwnershipEngine engine)
         lock (engine.Gate)
         {
             var before = Admission.Departure?.Version;
-            var ruling = Admission.Decide(
-                engine.Machine, engine.Now, call,
-                new(activation.Lease?.Held.Holder, activation.Running, activation.WaitsForOthers, activation.Relay?.HasMigrated == true));
+            var ruling = Admission.Decide(engine.Machine, engine.Now, call, FactsOf(activation));
             if (Admission.Departure?.Version != before) Wake();
             if (ruling.Kind != RulingKind.Wait) return (ruling, null);
 
             _changed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return (ruling, Task.WhenAny(_changed.Task, engine.Held[id].Changed));
+            return (ruling, Task.WhenAny(_changed.Task, engine.FindHeld(Id)?.Changed ?? _changed.Task, sublease.Changed));
         }
     }
 
@@ -76,5 +78,19 @@ internal sealed class GroupActivations(GroupId id, OwnershipEngine engine)
     {
         _changed?.SetResult();
         _changed = null;
+    }
+
+    /// <summary>Under the engine's lock.</summary>
+    public void OnHoldEnded()
+    {
+        foreach (var activation in _active) activation.Lease?.OnHoldEnded();
+    }
+
+    private ActivationFacts FactsOf(StrongActivation activation)
+    {
+        var facts = new ActivationFacts(null, activation.Running, activation.WaitsForOthers, activation.Relay?.HasMigrated == true);
+        return activation.Lease is not { } lease ? facts
+            : lease is { IsResident: true, State: BookingState.Admitted } ? facts with { Holder = lease.Held.Holder }
+            : facts with { Sublease = (sublease.Machine.StandingOf(lease, engine.Machine, engine.Now), sublease.Machine.Location) };
     }
 }

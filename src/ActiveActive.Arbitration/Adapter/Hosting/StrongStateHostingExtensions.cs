@@ -62,7 +62,7 @@ public static class StrongStateHostingExtensions
         services.AddSiteLinkHandler<FormerRemindersHandler>(FormerRemindersHandler.Name);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStrongCallForwarder, SiteLinkCallForwarder>());
         services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state");
-        builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>();
+        builder.AddPlacement();
         services.AddSingleton<StrongRedirects>().AddSingleton<OneWayCalls>().AddSingleton<StatelessWorkers>();
         services.AddSingleton<IConfigureGrainTypeComponents>(provider => provider.GetRequiredService<StatelessWorkers>());
         builder.AddIncomingGrainCallFilter<StrongIncomingFilter>().AddCallOutcomes();
@@ -125,6 +125,16 @@ public static class StrongStateHostingExtensions
         return builder;
     }
 
+    private static void AddPlacement(this ISiloBuilder builder)
+    {
+        var services = builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>().Services;
+        services.AddSingleton<IOwnershipSteps>(provider => provider.GetRequiredService<StrongStateRuntime>().Engine);
+        services.AddSingleton(typeof(SiloServices<>)).AddGrainService<GuestService>().AddGrainService<DeploymentService>();
+        services.AddSingleton<DeployedClasses>().AddSingleton<PeerClasses>().AddSingleton<MissingClasses>();
+        services.AddSingleton<VersionedReferences>().AddSingleton(new RegisteredExtensions(services));
+        services.AddSiteLinkHandler<PeerClassesHandler>(PeerClasses.Name);
+    }
+
     private static ISiloBuilder AddQueues(this ISiloBuilder builder, Func<IServiceProvider, long> maxBytes)
     {
         builder.Services.AddSingleton<LinkQueue>().AddSingleton(provider => new WaitingWork(
@@ -135,8 +145,12 @@ public static class StrongStateHostingExtensions
 
     private static ISiloBuilder AddCallOutcomes(this ISiloBuilder builder)
     {
-        NotedCalls.MakeReferences(builder.Services.AddSingleton<StrongActivations>().AddSingleton<NotedCalls>());
-        return builder.AddIncomingGrainCallFilter<CallOutcomeFilter>();
+        OrleansMembers.Verify(typeof(SiloInternals));
+        var services = builder.Services.AddSingleton<StrongActivations>().AddSingleton<IConfigureGrainTypeComponents, ActivationBoundary>();
+        NotedCalls.MakeReferences(services.AddKeyedSingleton(NotedCalls.Unfiltered, (silo, _) => OrleansRegistrations.CallsWith(silo)));
+        ApplicationBoundary.Arrange(
+            builder.AddIncomingGrainCallFilter<CallOutcomeFilter>().AddIncomingGrainCallFilter<ApplicationBoundary>().Services);
+        return builder;
     }
 
     private static ISiloBuilder AddTransactionAgent(this ISiloBuilder builder)

@@ -54,20 +54,35 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         var waiting = services.GetRequiredService<WaitingWork>();
         Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, grains, waiting, logger)
         {
-            Rebalance = group => HandOvers!.RebalanceAsync(group).Ignore(),
+            Move = wanted => MoveAsync(wanted).Ignore(),
         };
         if (options.Value.Sites.Count > 1)
             Engine.Format.LinkBytes = Required<IOptions<SiteLinkOptions>>(services, "services.AddSiteLink(…)").Value.MaxPayloadBytes;
-        GroupActivations[] groups = [.. Enumerable.Range(0, Groups).Select(group => new GroupActivations(new(group), Engine))];
-        Activations = groups.ToFrozenDictionary(group => group.Id);
-        HandOvers = new(Engine, groups, logger);
-        Stop = new(Engine, HandOvers, services, logger);
+        var (engine, locator) = (Engine, Engine.Locator);
+        GroupSublease[] subleases = [.. Enumerable.Range(0, Groups)
+            .Select(group => new GroupSublease(new(group), engine, locator.AdmissionOf(new(group)), options.Value.Timings))];
+        GroupActivations[] residents = [.. subleases.Select(one => new GroupActivations(one, locator.AdmissionOf(one.Id), engine))];
+        GroupActivations[] placed = [.. subleases.Select(one => new GroupActivations(one, locator.PlacedIn(one.Id), engine))];
+        (Activations, Placed) = (residents.ToFrozenDictionary(group => group.Id), placed.ToFrozenDictionary(group => group.Id));
+        var silos = new Lazy<SiloServices<IGuestService>>(services.GetRequiredService<SiloServices<IGuestService>>);
+        (Holders, Guests) = (new(engine, locator, subleases, silos, logger), new(engine, engine.Cells, engine.Outboxes, subleases, silos));
+        HandOvers = new(engine, residents, placed, logger);
+        Stop = new(engine, HandOvers, Holders, services, logger);
+        foreach (var group in placed) Connect(group);
         _admission = new(Engine, _arbiter, logger);
     }
 
     public OwnershipEngine Engine { get; }
 
+    /// <summary>The residents of each group.</summary>
     public IReadOnlyDictionary<GroupId, GroupActivations> Activations { get; }
+
+    /// <summary>Its other grains.</summary>
+    public IReadOnlyDictionary<GroupId, GroupActivations> Placed { get; }
+
+    public HolderLink Holders { get; }
+
+    public GuestDesk Guests { get; }
 
     public GroupHandOvers HandOvers { get; }
 
@@ -149,6 +164,22 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         services.GetService<T>()
         ?? throw new StrongStateSetupException($"strong state needs an {typeof(T).Name} and none is registered: add {remedy}.");
 
+    private void Connect(GroupActivations group)
+    {
+        Engine.Stepped += group.Sublease.Follow;
+        group.Sublease.HoldEnded += group.OnHoldEnded;
+        group.Sublease.Followed += (sublease, now) =>
+        {
+            Holders.OnFollowed(sublease, now);
+            Guests.OnFollowed(sublease, now);
+            HandOvers.OnFollowed(sublease);
+        };
+    }
+
+    private Task MoveAsync(OwnershipOutput wanted) => wanted is RenewEpoch spent
+        ? HandOvers.RenewEpochAsync(spent.Group)
+        : HandOvers.RebalanceAsync(((RebalanceGroup)wanted).Group, _services.GetRequiredService<DeployedClasses>().RunsResidents);
+
     private async Task CheckStoreAsync(IStrongStore store, CancellationToken cancellationToken)
     {
         try
@@ -171,6 +202,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     {
         _loops = Task.WhenAll(
             SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync),
+            SuperviseAsync("the other sites' classes", () => _services.GetRequiredService<PeerClasses>().RunAsync(_stopping.Token)),
             SuperviseAsync("the scrub", () => new StrongScrub(Engine, _logger).RunAsync(_stopping.Token)));
         return Task.CompletedTask;
     }

@@ -50,7 +50,9 @@ internal sealed class StrongOutbox(StrongStateRuntime runtime, StrongActivations
         var engine = runtime.Engine;
         if (!IsAvailable)
             throw new SiteUnavailableException("the outbox can be used once all sites run, and every silo has Strong:Format=2.");
-        engine.Outboxes.Of(publisher.Lease!.Held).RequireRoom(subscriber, isHandler);
+
+        // A guest hears of a full outbox when it writes.
+        if (publisher.Lease!.HeldHere is { } held) engine.Outboxes.Of(held).RequireRoom(subscriber, isHandler);
         var now = engine.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var made = new OutboxEvent(default, subscriber, publisher.Context.GrainId, now, Serialize(item));
         var most = Math.Clamp(PagedLog.MaxEntryBytesOf(engine.Format.MaxStateBytes), 0, MaxEventBytes);

@@ -1,34 +1,77 @@
+using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Ties an activation to one hold of its group (S14). It starts once that hold is served and ends with it, because another silo may run the
-/// grain between two holds.
+/// One activation's share of its silo's <see cref="Sublease"/> (S14). The activation starts once the holder has admitted it, and ends when
+/// another silo may have run its grain. Thread-safe.
 /// </summary>
-internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext context, GroupId group)
-    : IGrainLease, IHoldLease, ILifecycleObserver, IGrainMigrationParticipant
+internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivation activation, bool isResident)
+    : BookedActivation(new(activation.Context.GrainId, activation.Context.ActivationId), isResident),
+        IGrainLease, ILifecycleObserver, IGrainMigrationParticipant
 {
     private const string MigratedKey = "aa.migrated";
+    private const string PredecessorKey = "aa.predecessor";
+    private const string ReceiptsKey = "aa.receipts";
+    private const ConfigureAwaitOptions InTurn = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
 
     private HeldGroup? _held;
-    private CancellationTokenRegistration _leaving;
+    private ActivationRecords? _records;
+    private CancellationTokenSource? _lost;
+    private volatile bool _hasBegun;
+    private volatile bool _hasStopped;
     private bool _hasMigrated;
 
-    /// <summary>Whether a call may start at this instant.</summary>
-    public bool IsValid => _held is { } held && engine.Serves(held);
+    public GroupId Group => Sublease.Id;
 
-    /// <summary>Whether the hold has ended before the activation.</summary>
+    /// <summary>Whether a call may start at this instant.</summary>
+    public bool IsValid => IsValidIn(Sublease.View);
+
+    /// <summary>Whether it will never be valid again.</summary>
+    public bool IsLost => Sublease.View is var view && State switch
+    {
+        BookingState.Admitted => view.Held is null && Engine.Now >= view.KeptUntil,
+        var state => state == BookingState.Lost,
+    };
+
+    /// <summary>Whether a call that has started may read its memory (S4). A handover within the site does not stop that.</summary>
+    public bool MayRead => IsResident ? IsValid : Engine.Now < Sublease.View.KeptUntil && State == BookingState.Admitted;
+
+    /// <summary>Whether it was lost before the activation had stopped.</summary>
     public bool WasLost { get; private set; }
 
-    public HeldGroup Held => _held
-        ?? throw new InvalidOperationException($"{context.GrainId} has no lease while it is constructed: ask in OnActivateAsync or later.");
+    public bool HasToLeave => _hasBegun && !_hasStopped && (State == BookingState.Lost || IsContested);
 
-    /// <inheritdoc/>
-    public FencingToken Token => engine.Serves(Held) ? Held.Token : throw CallEffects.Refuse(engine.Locator.Refusal(group));
+    /// <summary>A resident's hold.</summary>
+    public HeldGroup Held => _held ?? throw NotYet();
 
-    /// <inheritdoc/>
-    public CancellationToken OwnershipLost => Held.OwnershipLost;
+    /// <summary>Null while it is a guest.</summary>
+    public HeldGroup? HeldHere => _held ?? Sublease.View.Held;
+
+    /// <summary>In the activation's turns.</summary>
+    public ActivationRecords Records => _records ??= new(this, Engine.Cells, runtime.Holders);
+
+    FencingToken IGrainLease.Token => MayRead ? Token : throw (_hasBegun ? CallEffects.Refuse(Refusal()) : NotYet());
+
+    public CancellationToken OwnershipLost
+    {
+        get
+        {
+            if (IsResident || !_hasBegun) return Held.OwnershipLost;
+            var lost = LazyInitializer.EnsureInitialized(ref _lost);
+            if (State == BookingState.Lost) lost.CancelAsync().Ignore();
+            return lost.Token;
+        }
+    }
+
+    /// <summary>The end of a wait for a handover that begins now.</summary>
+    public MonotonicTime PatientUntil =>
+        Engine.Now + (Engine.Options.ServingWait == TimeSpan.Zero ? TimeSpan.Zero : Engine.Options.Timings.Duration);
+
+    private OwnershipEngine Engine => runtime.Engine;
+
+    private GroupSublease Sublease => activation.Group.Sublease;
 
     /// <summary>
     /// Ends an activation that cannot start. A failed activation takes seconds to reach its callers; a deactivation does not. They get the
@@ -51,61 +94,133 @@ internal sealed class ActivationLease(OwnershipEngine engine, IGrainContext cont
         context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, rejection, "it cannot be served here"), CancellationToken.None);
     }
 
-    /// <summary>Waits a short while until it is valid; throws, known not applied, if it is not.</summary>
-    public async ValueTask RequireAsync()
-    {
-        if (IsValid || await engine.WaitAsync(Held)) return;
-        if (Held.IsClosed) Leave(); // the next call needs another activation, whatever became of the hold's notice
-        throw engine.Locator.Refusal(group);
-    }
+    /// <summary>Why it is not valid; known not applied.</summary>
+    public ActiveActiveException Refusal() => IsLost || HeldHere is not null && State == BookingState.Admitted
+        ? Engine.Locator.Refusal(Group)
+        : new OwnerUnreachableException(
+            $"silo {Engine.Silo} may not run {Booking.Grain} yet: the holder of group {Group} does not serve it now, or the grain is still "
+            + "deactivating in another silo.");
+
+    /// <summary>Waits a while until it is valid; throws, known not applied, if it is not.</summary>
+    public ValueTask<SubleaseView> RequireAsync() => Sublease.View is var view && IsValidIn(view) ? new(view) : WaitAsync();
 
     /// <summary>Waits until it is valid again.</summary>
     /// <returns>False if it never will be.</returns>
     public async Task<bool> WhenValidAsync()
     {
-        while (!IsValid && !Held.IsClosed) await Task.Delay(engine.Options.TickEvery, engine.Clock);
-        return !Held.IsClosed;
+        while (!IsValid && !IsLost) await Task.Delay(Engine.Options.TickEvery, Engine.Clock);
+        return !IsLost;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Waits before a refused request is sent again.</summary>
+    /// <returns>False if it should not be.</returns>
+    public async Task<bool> PauseAsync(int tries, MonotonicTime until)
+    {
+        if (IsLost || Engine.Now >= until) return false;
+        await Task.Delay(RedirectedCalls.PauseAfter(tries), Engine.Clock);
+        return true;
+    }
+
+    public void GiveUp() => Sublease.Change(sublease => sublease.Lose(this));
+
+    /// <summary>Nothing starts without the lease, so a group's grains need not all deactivate at once.</summary>
+    public void Dismiss()
+    {
+        if (State == BookingState.Lost) Volatile.Read(ref _lost)?.CancelAsync().Ignore();
+        Engine.Pacer.Post(Pacer.Deactivations, Leave);
+    }
+
+    public void OnHoldEnded() => _records?.OnHoldEnded();
+
+    /// <summary>Frees the grain for its next activation, which has to see the writes that nobody has awaited.</summary>
+    public void End()
+    {
+        _hasStopped = true;
+        _records?.Dispose();
+        if (_records is null) Vacate();
+        else _records.WhenWritten(Vacate);
+    }
+
     public async Task OnStart(CancellationToken cancellationToken = default)
     {
         try
         {
-            _held = await engine.Cells.WhenServedAsync(group);
-            if (_hasMigrated) throw engine.Locator.Redirect(group);
+            // Orleans brings a migrated grain's states along unread, and another activation may have written them since.
+            if (IsResident) await Engine.Cells.WhenServedAsync(Group);
+            if (_hasMigrated && (IsResident || Booking.Predecessor.IsDefault)) throw Engine.Locator.Redirect(Group);
+            cancellationToken.ThrowIfCancellationRequested();
+            Sublease.Change(sublease => sublease.Book(this));
+            var view = await RequireAsync();
+            if (IsResident) _held = view.Held;
         }
         catch (ActiveActiveException refusal)
         {
-            Abandon(context, refusal);
+            Abandon(activation.Context, IsLost ? Engine.Locator.Redirect(Group) : refusal);
             cancellationToken.ThrowIfCancellationRequested();
             throw;
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        // The next call must find the new owner, not an activation that can only refuse.
-        _leaving = _held.OwnershipLost.UnsafeRegister(static lease => ((ActivationLease)lease!).OnLost(), this);
+        _hasBegun = true;
+        if (HasToLeave) Dismiss();
     }
 
-    /// <inheritdoc/>
     public Task OnStop(CancellationToken cancellationToken = default)
     {
-        _leaving.Unregister(); // the hold outlives most activations, and would keep all of them
+        (WasLost, _hasStopped) = (_hasBegun && IsLost, true);
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
-    public void OnDehydrate(IDehydrationContext dehydrationContext) => dehydrationContext.TryAddValue(MigratedKey, true);
-
-    /// <summary>Orleans brings a migrated grain's states along unread, and another owner may have written them since.</summary>
-    public void OnRehydrate(IRehydrationContext rehydrationContext) => rehydrationContext.TryGetValue(MigratedKey, out _hasMigrated);
-
-    /// <summary>Nothing starts without the lease, so its grains need not all deactivate at once.</summary>
-    private void OnLost()
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
     {
-        WasLost = true;
-        engine.Pacer.Post(Pacer.Deactivations, Leave);
+        dehydrationContext.TryAddValue(MigratedKey, true);
+        if (IsResident || !MayRead || activation.IsDistrusted || _records is { IsWriting: true }) return;
+        dehydrationContext.TryAddValue(PredecessorKey, Booking);
+        if (activation.Records is { } records) dehydrationContext.TryAddValue(ReceiptsKey, records.Receipts);
+
+        // Orleans keeps it until its successor has started, which may need the group to have moved.
+        activation.Group.Remove(activation);
+        if (runtime.Stop.HasBegun) runtime.Stop.WaitFor(activation.Context.Deactivated);
     }
 
-    private void Leave() => context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost"));
+    public void OnRehydrate(IRehydrationContext rehydrationContext)
+    {
+        rehydrationContext.TryGetValue(MigratedKey, out _hasMigrated);
+        if (rehydrationContext.TryGetValue(PredecessorKey, out Booking before)) Booking = Booking with { Predecessor = before.Activation };
+        if (!activation.IsRelay && rehydrationContext.TryGetValue(ReceiptsKey, out Envelope? receipts))
+            activation.UseRecords().Receipts = receipts!;
+    }
+
+    private bool IsValidIn(SubleaseView view) =>
+        (view.Held is { } held ? Engine.Serves(held) : Engine.Now < view.ValidUntil) && State == BookingState.Admitted;
+
+    private async ValueTask<SubleaseView> WaitAsync()
+    {
+        // A gateway would take more silence for a lost call; told to, it asks again.
+        var isRouted = !_hasBegun && RequestContext.Get(StrongGroups.NotForwarded) is not null;
+        var until = isRouted || _held is not null ? Engine.Now + Engine.Options.ServingWait : PatientUntil;
+        while (true)
+        {
+            var (changed, view, left) = (Sublease.Changed, Sublease.View, until - Engine.Now);
+            if (IsValidIn(view)) return view;
+            if (IsLost && _hasBegun) Leave(); // the next call needs another activation, whatever became of the notice
+            if (IsLost || (view.Held is not null && Engine.LeaseRemaining == TimeSpan.Zero)) throw Engine.Locator.Refusal(Group);
+            if (left <= TimeSpan.Zero)
+                throw isRouted && Engine.Locator.Redirect(Group) is NotOwnerException to ? to.BeforeCall() : Refusal();
+            await changed.WaitAsync(left + TimeSpan.FromMilliseconds(1), Engine.Clock).ConfigureAwait(InTurn);
+        }
+    }
+
+    private void Vacate()
+    {
+        Sublease.Change(sublease => sublease.End(this));
+        Volatile.Read(ref _lost)?.CancelAsync().Ignore();
+    }
+
+    private InvalidOperationException NotYet() =>
+        new($"{Booking.Grain} has no lease while it is constructed: ask in OnActivateAsync or later.");
+
+    private void Leave() => activation.Context.Deactivate(State == BookingState.Lost || !IsContested
+        ? new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost")
+        : new(DeactivationReasonCode.DuplicateActivation, "Orleans has activated its grain in another silo"));
 }

@@ -33,7 +33,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     public ActivationLease? Lease { get; set; }
 
     /// <summary>The states that it keeps through storage providers; null until it uses one.</summary>
-    public HeldRecords? Records { get; set; }
+    public ActivationRecords? Records { get; private set; }
 
     /// <summary>The provider of each of those, by the state's name.</summary>
     public Dictionary<string, string> Providers => field ??= [];
@@ -42,7 +42,14 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     public CallCycles? Cycles { get; set; }
 
     /// <summary>Whether a call or a timer has reached it, so that <c>OnActivateAsync</c> is over.</summary>
-    public bool HasStarted { get; set; }
+    public bool HasStarted
+    {
+        get;
+        set => (field, StartingContext) = (value, null);
+    }
+
+    /// <summary>Until then, the <see cref="HiddenContext"/> of the call that has activated it.</summary>
+    public KeyValuePair<string, object>[]? StartingContext { get; set; }
 
     /// <summary>How many of its calls may yet lead to a call back, which a deactivating grain would not take.</summary>
     public int Running { get; set; }
@@ -85,6 +92,8 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Counts a call that it makes out (1) and back (-1). Any thread.</summary>
     public void OnCalling(int change) => Interlocked.Add(ref _calling, change);
 
+    public ActivationRecords UseRecords() => Records ??= Lease!.Records;
+
     public void Add(IStrongFacet facet) => _facets = [.. _facets, facet];
 
     public IStrongFacet? Find(string name) => Array.Find(_facets, facet => facet.Name == name);
@@ -98,7 +107,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
             if (facet.Has(receipt)) return true;
         }
 
-        return Records?.Has(receipt) == true;
+        return Records?.Receipts.Has(receipt) == true;
     }
 
     /// <summary>

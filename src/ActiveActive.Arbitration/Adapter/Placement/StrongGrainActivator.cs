@@ -5,7 +5,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Creates the real grain where its group is held and not leaving; elsewhere a <see cref="StrongRelay"/>, which leaves as soon as the group
+/// Creates the real grain where its silo may run it; elsewhere a <see cref="StrongRelay"/>, which leaves as soon as the group
 /// moves to this cluster.
 /// </summary>
 internal sealed class StrongGrainActivator(
@@ -15,7 +15,8 @@ internal sealed class StrongGrainActivator(
     private readonly bool _breaksCycles = takesTurns && StrongGrainClass.Read(grainClass).Count > 0;
 
     private readonly bool _sharesStorage = services.GetRequiredService<SharedGrains>().Of(grainClass).SharesStorage;
-    private readonly Lazy<object> _relay = new(() => StrongRelay.Of(grainClass));
+    private readonly bool _isResident = StrongGrainClass.IsResident(grainClass);
+    private readonly Lazy<object> _relay = new(() => StrongRelay.Of(grainClass, services.GetRequiredService<RegisteredExtensions>()));
     private readonly Lazy<Action<IGrainContext>> _interleave = new(() => StrongRelay.Interleaving(services));
 
     /// <summary>
@@ -29,7 +30,7 @@ internal sealed class StrongGrainActivator(
     /// <inheritdoc/>
     public object CreateInstance(IGrainContext context)
     {
-        var group = runtime.Activations[runtime.GroupOf(context.GrainId)];
+        var group = (_isResident ? runtime.Activations : runtime.Placed)[runtime.GroupOf(context.GrainId)];
         var activation = new StrongActivation(context, group) { Refusal = Failed?.Take(context.GrainId) };
         context.SetComponent(activation);
         if (runtime.Engine.Locator.ArrivalUnless(group.Id, () => activation.Refusal is null && group.TryAdd(activation)) is not { } here)
@@ -39,7 +40,7 @@ internal sealed class StrongGrainActivator(
         activation.Relay = new(activation, runtime, here);
         // Its shared states are blank, and a grain that it migrates into must not take them for read.
         if (_otherStates.Value?.CreateArguments(context) is not null && _sharesStorage)
-            context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(runtime.Engine, context, group.Id));
+            context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(runtime, activation, isResident: true));
         return _relay.Value;
     }
 
@@ -54,7 +55,7 @@ internal sealed class StrongGrainActivator(
         }
         finally
         {
-            activation.Records?.Dispose();
+            activation.Lease!.End();
             activation.Group.Remove(activation);
         }
     }
@@ -64,10 +65,10 @@ internal sealed class StrongGrainActivator(
         try
         {
             var context = activation.Context;
-            var lease = activation.Lease = new(runtime.Engine, context, activation.Group.Id);
+            var lease = activation.Lease = new(runtime, activation, _isResident);
             context.SetComponent<IGrainLease>(lease);
             context.ObservableLifecycle.Subscribe(nameof(ActivationLease), GrainLifecycleStage.First, lease);
-            if (_sharesStorage) context.ObservableLifecycle.AddMigrationParticipant(lease);
+            if (_sharesStorage || !_isResident) context.ObservableLifecycle.AddMigrationParticipant(lease);
             if (_breaksCycles) activation.Cycles = new(activation);
             return grains.CreateInstance(context);
         }

@@ -9,12 +9,12 @@ using Orleans.Runtime.Placement;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Places a grain on the silo that holds its ownership group.</summary>
+/// <summary>Places a grain with one activation across the sites: see <see cref="StrongPlacementDirector"/>.</summary>
 [Serializable, GenerateSerializer, Immutable, Alias("aa.StrongPlacement")]
 internal sealed class StrongPlacement : PlacementStrategy;
 
 /// <summary>
-/// Marks grain classes with one activation across the sites in the cluster's manifest, and places them on their holder. Also validates them
+/// Marks grain classes with one activation across the sites in the cluster's manifest. Also validates them
 /// at silo startup.
 /// </summary>
 internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<StrongStateOptions> options, SharedGrains grains)
@@ -33,10 +33,13 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
         if (grainType == StrongStateRuntime.GroupGrain && grains.Options.Default == SharingMode.Strong)
             properties[StrongGroups.CallTimeoutProperty] = $"{services.GetRequiredService<WaitingWork>().Patience:c}";
 
+        if (!GrainSharing.IsOfRuntime(grainClass)) properties[StrongGrainTypes.Activations] = $"{grains.Of(grainClass).Activations}";
         if (grains.Of(grainClass).Activations != GrainActivations.Single) return;
         if (grains.AwaitsOwner(grainClass)) properties[StrongGroups.AwaitsOwnerProperty] = "true";
+        var own = properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy, "");
+        if (StrongGrainClass.IsResident(grainClass)) new ImmovableAttribute().Populate(services, grainClass, grainType, properties);
+        else properties[StrongGrainTypes.Placement] = own == ReplicatedPartitions.Placement ? "" : own;
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
-        new ImmovableAttribute().Populate(services, grainClass, grainType, properties);
         if (!StrongGrainClass.KeepsTurns(grainClass)) properties[WellKnownGrainTypeProperties.Reentrant] = "true";
         properties[StrongGroups.GrainProperty] = options.Value.Groups.ToString(CultureInfo.InvariantCulture);
     }
@@ -46,27 +49,20 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class StrongPlacementAttribute() : PlacementAttribute(new StrongPlacement());
 
-/// <summary>
-/// Chooses the group's holder if it is known and in this cluster. Otherwise chooses the local silo, whose activation then tells the caller
-/// who the owner is, or that there is none.
-/// </summary>
-internal sealed class StrongPlacementDirector(StrongStateRuntime runtime, ISiloStatusOracle silos) : IPlacementDirector
-{
-    /// <inheritdoc/>
-    public async Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
-    {
-        var location = await runtime.Engine.Locator.LocateAsync(runtime.GroupOf(target.GrainIdentity));
-        var compatible = context.GetCompatibleSilos(target);
-        if (location.Whereabouts is GroupWhereabouts.Here or GroupWhereabouts.Elsewhere && location.Holder is { } holder
-            && holder.Site == runtime.Engine.Site)
-            foreach (var silo in compatible)
-                if (silos.TryGetSiloName(silo, out var name) && name == holder.Silo) return silo;
-        return Array.IndexOf(compatible, context.LocalSilo) >= 0 ? context.LocalSilo : compatible[0];
-    }
-}
-
-/// <summary>Reads the mark that <see cref="StrongGrainProperties"/> puts on a grain type.</summary>
+/// <summary>Reads the marks that <see cref="StrongGrainProperties"/> puts on a grain type.</summary>
 internal static class StrongGrainTypes
 {
+    public const string Activations = "aa.activations";
+
+    /// <summary>The strategy that the class asks for, which may be none. Residents lack it, as do all classes of older silos.</summary>
+    public const string Placement = "aa.placement";
+
+    /// <summary>Null unless the class is the application's.</summary>
+    public static GrainActivations? ActivationsOf(this GrainProperties type) =>
+        Enum.TryParse<GrainActivations>(type.Properties.GetValueOrDefault(Activations), out var found) ? found : null;
+
+    /// <summary>Whether Orleans places its grains within their site.</summary>
+    public static bool IsPlaced(this GrainProperties type) => type.Properties.ContainsKey(Placement);
+
     public static bool HasStrongState(this GrainProperties type) => type.Properties.ContainsKey(StrongGroups.GrainProperty);
 }

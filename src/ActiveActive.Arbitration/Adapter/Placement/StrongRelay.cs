@@ -7,7 +7,7 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Stands in for a grain on a silo that does not hold its group: it has the grain's interfaces but none of its code. So the real grain is
+/// Stands in for a grain on a silo that may not run it: it has the grain's interfaces but none of its code. So the real grain is
 /// created, and its <c>OnActivateAsync</c> runs, only where its state can be read. No call reaches it: <see cref="StrongIncomingFilter"/>
 /// forwards them.
 /// </summary>
@@ -16,14 +16,14 @@ internal class StrongRelay : DispatchProxy
     private static int _modules;
 
     /// <summary>Creates one stand-in, shared by all grains of a class.</summary>
-    public static object Of(Type grainClass)
+    public static object Of(Type grainClass, RegisteredExtensions extensions)
     {
         // Orleans refuses a broadcast to a class without that interface, before any filter can forward it.
         Type[] interfaces = [.. grainClass.GetInterfaces().Where(
             own => own.IsAssignableTo(typeof(IAddressable)) || own.FullName == "Orleans.BroadcastChannel.IOnBroadcastChannelSubscribed")];
         // Dashboards and the like list grains by the names of their classes.
         var name = (grainClass.IsGenericType ? grainClass.GetGenericTypeDefinition() : grainClass).FullName!;
-        var relay = Create(Join(interfaces, name), typeof(StrongRelay)).GetType();
+        var relay = Create(Join([.. interfaces.Union(extensions.Interfaces)], name), typeof(StrongRelay)).GetType();
         var type = DefineModule().DefineType(name, TypeAttributes.Public, relay);
         type.DefineConstructor(MethodAttributes.Private, CallingConventions.Standard, Type.EmptyTypes).GetILGenerator().Emit(OpCodes.Ret);
         return RuntimeHelpers.GetUninitializedObject(type.CreateType());
@@ -36,8 +36,7 @@ internal class StrongRelay : DispatchProxy
     /// <remarks>Orleans offers this for whole classes only, so the relay borrows the component of a reentrant one.</remarks>
     public static Action<IGrainContext> Interleaving(IServiceProvider services)
     {
-        var type = typeof(GrainTypeSharedContext).Assembly.GetType("Orleans.Runtime.GrainCanInterleave")
-            ?? throw new StrongStateSetupException("this version of Orleans keeps a grain's reentrancy in another component.");
+        var type = SiloInternals.CanInterleave;
         var always = services.GetRequiredService<GrainTypeSharedContextResolver>().GetComponents(StrongStateRuntime.GroupGrain)
             .GetComponent(type);
         var set = typeof(IGrainContext).GetMethod(nameof(IGrainContext.SetComponent))!.MakeGenericMethod(type);
@@ -73,4 +72,12 @@ internal class StrongRelay : DispatchProxy
         var name = $"{nameof(StrongRelay)}{Interlocked.Increment(ref _modules)}";
         return AssemblyBuilder.DefineDynamicAssembly(new(name), AssemblyBuilderAccess.Run).DefineDynamicModule(name);
     }
+}
+
+/// <summary>The application's grain extensions. A relay has their interfaces itself, or Orleans would make them for it.</summary>
+internal sealed class RegisteredExtensions(IServiceCollection services)
+{
+    public IEnumerable<Type> Interfaces => services.Select(service => service.ServiceKey as Type ?? service.ServiceType).Where(type =>
+        type is { IsInterface: true, ContainsGenericParameters: false } && type.IsAssignableTo(typeof(IGrainExtension))
+        && !type.IsAssignableTo(typeof(ISiteExtension)) && !OwnCalls.IsOurs(type) && !OrleansRegistrations.IsOrleans(type.Assembly));
 }

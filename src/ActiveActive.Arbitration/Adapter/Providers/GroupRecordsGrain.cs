@@ -64,7 +64,7 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
 
     private async Task<T> UseAsync<T>(Func<HeldRecords, Task<T>> use)
     {
-        using var records = new HeldRecords(runtime.Engine, GrainContext.GetComponent<StrongActivation>()!.Lease!);
+        using var records = runtime.Engine.Cells.RecordsOf(GrainContext.GetComponent<StrongActivation>()!.Lease!.Held);
         try
         {
             return await use(records);

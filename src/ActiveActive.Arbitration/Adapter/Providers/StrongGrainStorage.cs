@@ -109,7 +109,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         try
         {
             var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
-            var write = records is HeldRecords held ? held.WriteAsync(cell, bytes, eTag, envelope) : records.WriteAsync(cell, bytes, eTag);
+            var write = records is GrainRecords held ? held.WriteAsync(cell, bytes, eTag, envelope) : records.WriteAsync(cell, bytes, eTag);
             await CallEffects.OfWrite(write);
             return await write;
         }
@@ -138,7 +138,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
 
     private IStateRecords RecordsOf(StrongActivation? own, string state, GrainId grain)
     {
-        if (own?.Lease is not { } lease)
+        if (own?.Lease is null)
         {
             services.GetRequiredService<ProviderClaims>().Claim(grain, state, provider);
             var group = Runtime.GroupOf(grain);
@@ -147,7 +147,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
 
         if (!own.Providers.TryAdd(state, provider) && own.Providers[state] != provider)
             throw ProviderClaims.Refusal(grain, state, own.Providers[state], provider);
-        return own.Records ??= new(Runtime.Engine, lease);
+        return own.UseRecords();
     }
 
     private T New<T>() => services.GetRequiredService<IActivatorProvider>().GetActivator<T>().Create();

@@ -62,9 +62,6 @@ internal sealed partial class FormerReminders(
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
 
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RingRange")]
-    private static extern IRingRange? RangeOf(GrainService service);
-
     private Task StartAsync(CancellationToken cancellationToken)
     {
         _started.SetResult();
@@ -99,7 +96,8 @@ internal sealed partial class FormerReminders(
             var service = services.GetServices<Orleans.Services.IGrainService>().OfType<GrainService>().First(s => s is IReminderService);
             var (haveLeft, reads) = (shared.HaveLeft == true, standIn.RangesRead);
             var refresh = new Task<Task>(
-                () => RangeOf(service) is { } range ? service.OnRangeChange(range, range, increased: false) : Task.CompletedTask);
+                () => SiloInternals.RangeOfService(service) is { } range
+                    ? service.OnRangeChange(range, range, increased: false) : Task.CompletedTask);
             ((IGrainContext)service).Scheduler.QueueTask(refresh);
             await refresh.Unwrap();
             if (standIn.RangesRead > reads) standIn.OnReread(haveLeft); // a service that is still starting reads nothing

@@ -19,6 +19,10 @@ internal interface IGroupRemindersGrain : IGrainWithStringKey
     [Alias("Set")]
     Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string home);
 
+    /// <summary>Sets a reminder of <see cref="IStrongReminders"/>.</summary>
+    [Alias("Put")]
+    Task PutAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string? cron, string? zone);
+
     /// <summary>Removes a reminder.</summary>
     [Alias("Remove")]
     Task RemoveAsync(GrainId grain, string name);
@@ -45,6 +49,9 @@ internal sealed class GroupRemindersGrain(
         reminders.SetAsync(grain, name, dueIn, period, home);
 
     /// <inheritdoc/>
+    public Task PutAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string? cron, string? zone) =>
+        cron is null ? reminders.SetAsync(grain, name, dueIn, period) : reminders.ScheduleAsync(grain, name, cron, zone!);
+
     public Task RemoveAsync(GrainId grain, string name) => reminders.RemoveAsync(grain, name);
 
     /// <inheritdoc/>

@@ -83,7 +83,7 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
             services.GetServices<IPostConfigureOptions<ReminderOptions>>()).Create(Options.DefaultName).MinimumReminderPeriod;
     }
 
-    private IGroupRemindersGrain GroupOf(GrainId grain)
+    public IGroupRemindersGrain GroupOf(GrainId grain)
     {
         var group = runtime.GroupOf(grain);
         return grains.GetGrain<IGroupRemindersGrain>(_keys[group.Value] ??= GroupRemindersGrain.KeyOf(group, runtime.Groups));
@@ -102,7 +102,7 @@ internal sealed record StrongGrainReminder([property: Id(0)] string ReminderName
     /// <summary>Whose reminder a handle is for, if it says so: any grain may use it. Orleans' own class is internal.</summary>
     public static GrainId? GrainOf(IGrainReminder handle) =>
         handle is StrongGrainReminder { Grain: { } own } ? GrainId.Parse(own)
-        : handle.GetType().GetField(nameof(GrainId))?.GetValue(handle) is GrainId { IsDefault: false } grain ? grain : null;
+        : SiloInternals.GrainOf(handle);
 }
 
 /// <summary>Orleans' own reminders in a silo that has no strong state: refused at the first call, by name.</summary>

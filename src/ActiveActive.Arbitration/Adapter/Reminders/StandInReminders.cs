@@ -15,7 +15,7 @@ internal sealed class StandInReminders(IReminderRegistry original, OrleansRemind
         if (!services.Any(service => service.ServiceType == typeof(StrongReminders))) return;
         for (var i = services.Count - 1; i >= 0; i--)
         {
-            if (services[i].ImplementationType is not { } type || type.Assembly != typeof(IReminderService).Assembly) continue;
+            if (services[i].RegisteredClass() is not { } type || type.Assembly != typeof(IReminderService).Assembly) continue;
             if (services[i].ServiceType == typeof(IReminderRegistry))
             {
                 services[i] = ServiceDescriptor.Singleton<IReminderRegistry>(silo => new StandInReminders(

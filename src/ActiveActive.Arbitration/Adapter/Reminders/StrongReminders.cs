@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans;
+using Orleans.Metadata;
 using Orleans.Runtime;
 
 namespace ActiveActive.Arbitration;
@@ -34,6 +36,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     private readonly IStrongStateCodec _codec;
     private readonly ReminderCalls _calls;
     private readonly ReminderImport? _import;
+    private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<GroupId, Lazy<Task<GroupReminders>>> _groups = new();
     private readonly ConcurrentQueue<GroupId> _served = [];
@@ -47,9 +50,9 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
 
     public StrongReminders(
         StrongStateRuntime runtime, StrongDiagnostics diagnostics, IStrongStateCodec codec, ReminderCalls calls,
-        ILogger<StrongReminders> logger, ReminderImport? import = null)
+        IServiceProvider services, ILogger<StrongReminders> logger, ReminderImport? import = null)
     {
-        _import = import;
+        (_import, _services) = (import, services);
         (_runtime, _diagnostics, _codec, _calls, _logger) = (runtime, diagnostics, codec, calls, logger);
         diagnostics.Changed += OnChange;
         Engine.Metrics.Meter.CreateObservableGauge(
@@ -78,7 +81,8 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         ArgumentOutOfRangeException.ThrowIfGreaterThan(dueIn, Longest);
         ArgumentOutOfRangeException.ThrowIfLessThan(period, TimeSpan.FromSeconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(period, Longest);
-        return SetAsync(grain.GetGrainId(), name, dueIn, period);
+        var id = grain.GetGrainId();
+        return HolderOf(id)?.PutAsync(id, name, dueIn, period, cron: null, zone: null) ?? SetAsync(id, name, dueIn, period);
     }
 
     /// <inheritdoc/>
@@ -88,16 +92,24 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         ArgumentNullException.ThrowIfNull(cron);
         ArgumentNullException.ThrowIfNull(timeZone);
         CheckName(name);
+        var id = grain.GetGrainId();
+        await (HolderOf(id)?.PutAsync(id, name, default, default, cron, timeZone) ?? ScheduleAsync(id, name, cron, timeZone));
+    }
+
+    /// <summary>The same for a grain whose group this silo holds.</summary>
+    public Task ScheduleAsync(GrainId grain, string name, string cron, string timeZone)
+    {
         var reminder = new StrongReminder(
             CronSchedule.First(cron, timeZone, Now), (long)Longest.TotalMilliseconds, Cron: cron, Zone: timeZone);
-        await ChangeAsync(grain.GetGrainId(), reminders => reminders.SetAsync(ReminderTable.Key(grain.GetGrainId(), name), reminder));
+        return ChangeAsync(grain, reminders => reminders.SetAsync(ReminderTable.Key(grain, name), reminder));
     }
 
     /// <inheritdoc/>
     public async Task UnregisterAsync(IStrongRemindable grain, string name)
     {
         ArgumentNullException.ThrowIfNull(grain);
-        await ChangeAsync(grain.GetGrainId(), reminders => reminders.RemoveAsync(ReminderTable.Key(grain.GetGrainId(), name)));
+        var id = grain.GetGrainId();
+        await (HolderOf(id)?.RemoveAsync(id, name) ?? RemoveAsync(id, name));
     }
 
     /// <summary>Sets a reminder of a grain whose group this silo holds.</summary>
@@ -174,6 +186,12 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, MaxNameLength, nameof(name));
         if (name.Any(char.IsControl)) throw new ArgumentException("a reminder's name has no control characters.", nameof(name));
     }
+
+    /// <summary>The way to the holder for a grain that Orleans places; null for one that is at its holder, and stays there.</summary>
+    private IGroupRemindersGrain? HolderOf(GrainId grain) =>
+        _services.GetRequiredService<GrainPropertiesResolver>().GetGrainProperties(grain.Type).IsPlaced()
+            ? _services.GetRequiredService<OrleansReminders>().GroupOf(grain)
+            : null;
 
     private Task ChangeAsync(GrainId grain, Func<GroupReminders, Task> change)
     {

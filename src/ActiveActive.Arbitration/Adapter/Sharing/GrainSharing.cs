@@ -22,14 +22,9 @@ internal sealed record GrainSharing(GrainActivations Activations, bool SharesSto
         LocalStates = [.. DeclaredState.Of(grainClass).Where(state => state.IsSiteLocal).Select(state => state.Name)],
     };
 
-    /// <summary>Whether an assembly is Orleans' own. Other people's libraries have such names, too.</summary>
-    public static bool IsOrleans(Assembly assembly) =>
-        assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal)
-        && assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product == "Microsoft Orleans";
-
     /// <summary>Whether a class belongs to Orleans or to this platform, so that no setting applies to it.</summary>
     public static bool IsOfRuntime(Type grainClass) =>
-        IsOrleans(grainClass.Assembly) || OwnAssemblies.Contains(grainClass.Assembly.GetName().Name);
+        OrleansRegistrations.IsOrleans(grainClass.Assembly) || OwnAssemblies.Contains(grainClass.Assembly.GetName().Name);
 
     /// <summary>The names by which settings can mean a class, the closest first. Generic and nested ones are named as in C#, too.</summary>
     public static IEnumerable<string> NamesOf(Type grainClass)

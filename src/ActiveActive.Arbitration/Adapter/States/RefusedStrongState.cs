@@ -1,5 +1,6 @@
 using System.Reflection;
 using Orleans.Runtime;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Arbitration;
 
@@ -16,7 +17,7 @@ internal sealed class RefusedStrongState(string reason)
     /// <inheritdoc/>
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, StrongStateAttribute metadata)
     {
-        var facet = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter)).Invoke(null, [reason, StrongGrainClass.FormOf(parameter)])!;
+        var facet = Make.MakeGenericMethod(StrongGrainClass.StateOf(parameter)).Invoke(null, [reason])!;
         return context =>
         {
             if (metadata.ImportFrom is not null) ImportedStates.Note(context, () => throw Refusal(reason));
@@ -56,13 +57,9 @@ internal sealed class RefusedStrongState(string reason)
 
     private static ArbiterUnreachableException Refusal(string reason) => CallEffects.Refuse(new ArbiterUnreachableException(reason));
 
-    private static object Create<T>(string reason, StrongStateForm form) where T : class, new() => form switch
-    {
-        StrongStateForm.Transactional => new StrongTransactionalState<T>(new Facet<T>(reason)),
-        _ => new Facet<T>(reason),
-    };
+    private static Facet<T> Create<T>(string reason) where T : class, new() => new(reason);
 
-    private sealed class Facet<T>(string reason) : IStrongState<T>, IPersistentState<T> where T : class, new()
+    private sealed class Facet<T>(string reason) : IStrongState<T>, IPersistentState<T>, ITransactionalState<T> where T : class, new()
     {
         public T State { get => Value; set => _ = Value; }
 
@@ -75,6 +72,10 @@ internal sealed class RefusedStrongState(string reason)
         public FencingToken Token => throw Refusal(reason);
 
         public CancellationToken OwnershipLost => throw Refusal(reason);
+
+        public Task<TResult> PerformRead<TResult>(Func<T, TResult> readFunction) => throw Refusal(reason);
+
+        public Task<TResult> PerformUpdate<TResult>(Func<T, TResult> updateFunction) => throw Refusal(reason);
 
         public Task ReadStateAsync() => throw Refusal(reason);
 

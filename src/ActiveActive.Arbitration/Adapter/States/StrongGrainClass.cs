@@ -47,6 +47,10 @@ internal static class StrongGrainClass
     public static bool KeepsTurns(Type grainClass) =>
         Read(grainClass) is var states && (states.Count == 0 || states.Any(s => FormOf(s.Parameter) == StrongStateForm.Persistent));
 
+    /// <summary>Whether its grains run only at their holder, whose memory they work on. Orleans places all others.</summary>
+    public static bool IsResident(Type grainClass) =>
+        GrainSharing.IsOfRuntime(grainClass) || Read(grainClass).Any(s => FormOf(s.Parameter) == StrongStateForm.Strong);
+
     /// <summary>Whether the class has a replicated state, whose attribute this assembly does not know.</summary>
     public static bool HasReplicatedState(Type grainClass) =>
         grainClass.GetConstructors().SelectMany(c => c.GetParameters())

@@ -8,8 +8,8 @@ namespace ActiveActive.Arbitration;
 /// Strong state behind Orleans' own interface, so grains migrate unchanged: a mutable object that <see cref="WriteStateAsync()"/> commits.
 /// </summary>
 [SuppressMessage("Performance", "CA1812", Justification = "Made by reflection, closed over the state's type.")]
-internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStrongStateCodec codec, IGrainContext grain)
-    : IPersistentState<T> where T : class, new()
+internal sealed class StrongPersistentState<T>(LeasedState<T> state, IStrongStateCodec codec, IGrainContext grain)
+    : IPersistentState<T>, IGrainMigrationParticipant where T : class, new()
 {
     /// <summary>What the grain works on. Nobody else writes the state while the grain is active.</summary>
     private T? _copy;
@@ -26,22 +26,24 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
         get
         {
             // Only the owner may look at it, and only while it owns it.
-            var cell = state.Readable();
-            return _copy ??= Read(cell);
+            var record = state.Readable;
+            return _copy ??= Read(record);
         }
         set => _copy = value ?? throw new StateNotKeptException("a state cannot be null. Clear it, or set a new one.");
     }
 
     /// <inheritdoc/>
-    public string? Etag => state.Readable().LastWrite is var (index, bytes) && Exists(bytes) ? ETagOf(index, bytes) : null;
+    public string? Etag => state.Readable is var (index, bytes) && Exists(bytes) ? ETagOf(index, bytes) : null;
 
     /// <inheritdoc/>
-    public bool RecordExists => Exists(state.Readable().Committed);
+    public bool RecordExists => Exists(state.Readable.Bytes);
 
     /// <inheritdoc/>
+    private string MigrationKey => $"aa.state.{state.Name}";
+
     public Task ReadStateAsync()
     {
-        (_copy, _failure) = (Read(state.Readable()), null);
+        (_copy, _failure) = (Read(state.Readable), null);
         return Task.CompletedTask;
     }
 
@@ -54,7 +56,7 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
         {
             _failure?.Throw();
             var written = State;
-            codec.Follow(_stored ?? Read(state.Readable()), written);
+            codec.Follow(_stored ?? Read(state.Readable), written);
             _stored = written;
             await state.StoreAsync(StrongCell<T>.Encode(codec, written, $"'{state.Name}'"));
         }
@@ -74,6 +76,19 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
         _failure = null;
     }
 
+    /// <summary>As in Orleans, changes that are not written yet migrate with the grain.</summary>
+    public void OnDehydrate(IDehydrationContext dehydrationContext)
+    {
+        if (_copy is null || _failure is not null) return;
+        if (_stored is not null) codec.Follow(_stored, _copy);
+        dehydrationContext.TryAddValue(MigrationKey, codec.Encode(_copy));
+    }
+
+    public void OnRehydrate(IRehydrationContext rehydrationContext)
+    {
+        if (rehydrationContext.TryGetValue(MigrationKey, out byte[]? copy)) _copy = codec.Decode<T>(copy);
+    }
+
     /// <summary>Kept, since it takes a digest of the whole state.</summary>
     private string ETagOf(long index, ReadOnlyMemory<byte> bytes)
     {
@@ -83,5 +98,5 @@ internal sealed class StrongPersistentState<T>(StrongStateFacet<T> state, IStron
 
     private bool Exists(ReadOnlyMemory<byte> bytes) => codec is JsonStrongStateCodec ? StorageForms.HasState(bytes.Span) : !bytes.IsEmpty;
 
-    private T Read(StrongCell<T> cell) => _stored = cell.Committed is var bytes && Exists(bytes) ? cell.Decode(bytes) : new T();
+    private T Read(StateRecord record) => _stored = Exists(record.Bytes) ? codec.Decode<T>(record.Bytes) : new T();
 }

@@ -6,7 +6,7 @@ using Orleans.Transactions;
 namespace ActiveActive.Arbitration;
 
 /// <summary>A facet as the call filter sees it.</summary>
-internal interface IStrongFacet
+internal interface IStrongFacet : ILifecycleObserver
 {
     /// <summary>
     /// Whether the state is loaded and its group served here. Skips the lease: <see cref="IStrongState{T}.Value"/> checks it at the instant
@@ -18,6 +18,9 @@ internal interface IStrongFacet
     ValueTask ReadyAsync();
 
     string Name { get; }
+
+    /// <summary>Whether it was never written.</summary>
+    bool IsNew { get; }
 
     /// <summary>Its part in transactions; throws, known not applied, when it is not owned here.</summary>
     Participant Participant { get; }
@@ -41,7 +44,7 @@ internal interface IStrongFacet
 /// <summary>
 /// The strong state of one activation, loaded before the application's <c>OnActivateAsync</c> runs.
 /// </summary>
-internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILifecycleObserver where T : class, new()
+internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where T : class, new()
 {
     /// <summary>Its author promises that an operation leaves such an object as it is, so it needs no copy.</summary>
     private static readonly bool IsImmutable = typeof(T).IsDefined(typeof(ImmutableAttribute), inherit: false);
@@ -49,28 +52,24 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     private readonly OwnershipEngine _engine;
     private readonly IStrongStateCodec _codec;
     private readonly IGrainContext _context;
-    private readonly StrongStateAttribute _state;
+    private readonly DeclaredStrongState<T> _state;
     private readonly GroupId _group;
     private StrongCell<T>? _cell;
     private Task? _attaching;
     private TransactionalAccess<T>? _access;
     private bool _isOver;
 
-    public StrongStateFacet(OwnershipEngine engine, IStrongStateCodec codec, IGrainContext context, StrongStateAttribute state)
+    public StrongStateFacet(OwnershipEngine engine, IGrainContext context, DeclaredStrongState<T> state)
     {
-        (_engine, _codec, _context, _state) = (engine, codec, context, state);
+        (_engine, _codec, _context, _state) = (engine, state.Codec, context, state);
         _group = StrongGroups.Of(context.GrainId, engine.Options.Groups);
-        if (state.ImportFrom is not null) ImportedStates.Note(context, () => !IsNew);
     }
 
     /// <inheritdoc/>
     public bool IsReady => _cell is { Held.IsServing: true };
 
     /// <inheritdoc/>
-    public StrongStateForm Form { get; init; }
-
-    /// <summary>Null in a silo without replicated state.</summary>
-    public IStateKinds? Kinds { get; init; }
+    public StrongStateForm Form => StrongStateForm.Strong;
 
     /// <inheritdoc/>
     public string Name => _state.Name;
@@ -79,7 +78,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     public Participant Participant => Require().Participant;
 
     /// <inheritdoc/>
-    public bool IsInDoubt => Form != StrongStateForm.Transactional && _cell is { IsInDoubt: true };
+    public bool IsInDoubt => _cell is { IsInDoubt: true };
 
     /// <inheritdoc/>
     public bool IsWriting => _cell is { IsIdle: false };
@@ -92,7 +91,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private TransactionalAccess<T> Access => _access ??= new(_context, this, _codec, _engine.Format);
 
-    /// <summary>Whether it was never written.</summary>
     public bool IsNew => Require().IsNew;
 
     /// <inheritdoc/>
@@ -124,19 +122,11 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
     /// <exception cref="ActiveActiveException">It may not; not applied.</exception>
     public StrongCell<T> Readable()
     {
-        RefuseWithinTransaction();
+        TransactionFailures.RefuseWithin("the Value of", Name, _context, "It cannot wait for a lock: use ReadAsync.");
         var cell = Require();
         return !cell.IsInDoubt ? cell : throw CallEffects.Refuse(new TransactionRefusedException(
             TransactionRefusal.Interrupted,
             $"a transaction has prepared '{Name}' of {_context.GrainId} since this call began. Read it with ReadAsync, which waits."));
-    }
-
-    /// <summary>Commits an encoded state, even if it equals the stored one.</summary>
-    public Task StoreAsync(byte[] state)
-    {
-        RefuseWithinTransaction();
-        _context.GetComponent<StrongActivation>()?.RequireTrust();
-        return RunAsync(StrongOperation<T>.Storing(_ => state), CancellationToken.None);
     }
 
     /// <summary>The remembered result of a committed operation; null when there is none.</summary>
@@ -144,13 +134,10 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         await Require().RecallAsync(operation) is { } result ? _codec.DecodeResult<TResult>(result) : null;
 
     /// <inheritdoc/>
-    /// <remarks>A state that is imported leaves a mark, or it would be imported again.</remarks>
     public Task ClearAsync(OperationId id = default, CancellationToken cancellationToken = default)
     {
-        if (Form == StrongStateForm.Persistent) RefuseWithinTransaction();
-        else TransactionFailures.RefuseWithin("clearing", Name, _context, "Replace it with a new object, or clear it afterwards.");
-        var mark = _state.ImportFrom is null ? [] : StrongCell<T>.Encode(_codec, new T(), $"'{Name}'");
-        if (mark.Length > 0 && _codec is JsonStrongStateCodec) mark = JsonStrongStateCodec.AsCleared(mark);
+        TransactionFailures.RefuseWithin("clearing", Name, _context, "Replace it with a new object, or clear it afterwards.");
+        var mark = _state.MarkOfCleared();
         return RunAsync(StrongOperation<T>.Storing(_ => mark, id), cancellationToken);
     }
 
@@ -222,11 +209,11 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
 
     private async Task AttachAsync()
     {
-        Kinds?.Require(_context.GrainId, Name);
-        var cell = await _engine.Cells.AttachAsync<T>(_group, StateRecord.CellOf(_context.GrainId, Name), _codec);
+        var cell = await _engine.Cells.AttachAsync<T>(_group, _state.RequireCell(), _codec);
         try
         {
-            if (_state.ImportFrom is not null && cell.IsNew) await ImportAsync(cell);
+            if (cell.IsNew && await _state.FindFormerAsync() is { } former)
+                await cell.RunAsync(StrongOperation<T>.Storing(stored => stored.IsEmpty ? former : stored), CancellationToken.None);
             if (_isOver) throw Ended();
         }
         catch (Exception)
@@ -236,19 +223,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
         }
 
         _cell = cell;
-    }
-
-    /// <summary>Initializes a never-written grain with the state a site had before the application migrated.</summary>
-    private async Task ImportAsync(StrongCell<T> cell)
-    {
-        var former = _context.ActivationServices.GetRequiredService<IFormerStates>();
-        foreach (var site in former.Sites.OrderBy(site => site != _engine.Site))
-        {
-            if (await former.ReadAsync<T>(site, _state, _context.GrainId, withShared: true) is not { } state) continue;
-            var imported = StrongCell<T>.Encode(_codec, state, cell.Name);
-            await cell.RunAsync(StrongOperation<T>.Storing(stored => stored.IsEmpty ? imported : stored), CancellationToken.None);
-            return;
-        }
     }
 
     private OwnerUnreachableException Ended() =>
@@ -266,14 +240,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet, ILife
             TransactionFailures.RefuseWithin(
                 "an operation with an id on", Name, _context, "Give the id to the whole transaction: IStrongTransactions.RunAsync.");
         return await Access.RunAsync(attempt, writes: true, operation);
-    }
-
-    private void RefuseWithinTransaction()
-    {
-        if (Form == StrongStateForm.Persistent)
-            TransactionFailures.RefuseWithin(
-                "the IPersistentState", Name, _context, "Its object cannot be undone: declare it as ITransactionalState or IStrongState.");
-        else TransactionFailures.RefuseWithin("the Value of", Name, _context, "It cannot wait for a lock: use ReadAsync.");
     }
 
     private Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken) =>

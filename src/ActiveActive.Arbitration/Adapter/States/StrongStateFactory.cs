@@ -26,18 +26,26 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
         codec ??= services.GetRequiredService<IStrongStateCodec>();
         if (metadata.ImportFrom is { } provider && codec is JsonStrongStateCodec json) codec = json.After(provider);
-        var facet = new StrongStateFacet<T>(engine, codec, context, metadata) { Form = form, Kinds = services.GetService<IStateKinds>() };
-        object state = form switch
-        {
-            StrongStateForm.Persistent => new StrongPersistentState<T>(facet, codec, context),
-            StrongStateForm.Transactional => new StrongTransactionalState<T>(facet),
-            _ => facet,
-        };
-        // Set by the activator. A relay's constructor arguments exist for the grain's other states.
+        var declared = new DeclaredStrongState<T>(context, metadata, codec);
         var activation = context.GetComponent<StrongActivation>()!;
-        if (activation.IsRelay) return state;
+        if (form == StrongStateForm.Strong) return Attach(new StrongStateFacet<T>(engine, context, declared), activation, metadata);
+        var leased =
+            new LeasedState<T>(activation, declared, engine.Cells, engine.Transactions.Participants, engine.Options) { Form = form };
+        Attach(leased, activation, metadata);
+        if (form == StrongStateForm.Transactional) return new StrongTransactionalState<T>(new(context, leased, codec, engine.Format));
+        var persistent = new StrongPersistentState<T>(leased, codec, context);
+        if (activation.Lease is { IsResident: false }) context.ObservableLifecycle.AddMigrationParticipant(persistent);
+        return persistent;
+    }
+
+    private static IStrongFacet Attach(IStrongFacet facet, StrongActivation activation, StrongStateAttribute metadata)
+    {
+        if (metadata.ImportFrom is not null) ImportedStates.Note(activation.Context, () => !facet.IsNew);
+
+        // A relay's constructor arguments exist for the grain's other states.
+        if (activation.IsRelay) return facet;
         activation.Add(facet);
-        context.ObservableLifecycle.Subscribe($"strong state {metadata.Name}", GrainLifecycleStage.SetupState, facet);
-        return state;
+        activation.Context.ObservableLifecycle.Subscribe($"strong state {metadata.Name}", GrainLifecycleStage.SetupState, facet);
+        return facet;
     }
 }

@@ -92,19 +92,19 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
 }
 
 /// <summary>Strong state behind Orleans' transactional interface, so grains written for it migrate unchanged.</summary>
-internal sealed class StrongTransactionalState<T>(IStrongState<T> state) : ITransactionalState<T> where T : class, new()
+internal sealed class StrongTransactionalState<T>(TransactionalAccess<T> access) : ITransactionalState<T> where T : class, new()
 {
     /// <inheritdoc/>
     public Task<TResult> PerformRead<TResult>(Func<T, TResult> readFunction)
     {
-        TransactionContext.GetRequiredTransactionInfo();
-        return state.ReadAsync(readFunction);
+        ArgumentNullException.ThrowIfNull(readFunction);
+        return access.RunAsync(TransactionContext.GetRequiredTransactionInfo(), writes: false, state => (state, readFunction(state)));
     }
 
     /// <inheritdoc/>
     public Task<TResult> PerformUpdate<TResult>(Func<T, TResult> updateFunction)
     {
-        TransactionContext.GetRequiredTransactionInfo();
-        return state.UpdateAsync(updateFunction);
+        ArgumentNullException.ThrowIfNull(updateFunction);
+        return access.RunAsync(TransactionContext.GetRequiredTransactionInfo(), writes: true, state => (state, updateFunction(state)));
     }
 }

@@ -6,7 +6,8 @@ namespace ActiveActive.Arbitration;
 /// <param name="Events">Those of its changes that may be nowhere else yet (S18), oldest first.</param>
 /// <param name="Receipts">For each group, the last of its events that the state reflects (S19).</param>
 /// <remarks>The mark; then, little-endian and each with its length: the state, the receipts, the events.</remarks>
-internal sealed record Envelope(OutboxEvent[] Events, Receipt[] Receipts)
+[GenerateSerializer, Immutable, Alias("aa.Envelope")]
+internal sealed record Envelope([property: Id(0)] OutboxEvent[] Events, [property: Id(1)] Receipt[] Receipts)
 {
     /// <summary>Each write repeats the events that its cell still has. Beyond this, it waits until they have been moved out.</summary>
     public const int CrowdedBytes = 32 << 10;
@@ -16,6 +17,8 @@ internal sealed record Envelope(OutboxEvent[] Events, Receipt[] Receipts)
     public bool IsEmpty => Events.Length == 0 && Receipts.Length == 0;
 
     public bool HasUnstamped => Events is [.., { Stamp.IsNone: true }];
+
+    public Envelope WithoutEvents => Events is [] ? this : this with { Events = [] };
 
     public long EventBytes => Events.Sum(static one => (long)one.Bytes);
 
@@ -61,7 +64,8 @@ internal sealed record Envelope(OutboxEvent[] Events, Receipt[] Receipts)
 /// <summary>Names an event that a subscriber has applied.</summary>
 /// <param name="Group">Its publisher's.</param>
 /// <param name="Stamp">Its own.</param>
-internal readonly record struct Receipt(int Group, EventStamp Stamp);
+[GenerateSerializer, Immutable, Alias("aa.Receipt")]
+internal readonly record struct Receipt([property: Id(0)] int Group, [property: Id(1)] EventStamp Stamp);
 
 /// <summary>A handler tried to write a state that has its event already. Nothing changed.</summary>
 [GenerateSerializer, Alias("aa.EventApplied")]

@@ -20,6 +20,10 @@ internal abstract class StrongCell(string name, HeldGroup held)
     /// <summary>Set if it was loaded only to be tidied, without its type. Completes when it has left memory.</summary>
     public TaskCompletionSource? Borrowed { get; init; }
 
+    public static OverloadedException Overfull(string name, StrongStateOptions options) => new(
+        $"{options.MaxQueuedOperations} operations of {name} are already queued (StrongStateOptions.MaxQueuedOperations).",
+        options.Timings.ResendEvery);
+
     /// <summary>Stamps the events of a committed transaction, and removes those that have been passed on.</summary>
     /// <returns>Whether none is left.</returns>
     public abstract Task<bool> TidyAsync();
@@ -176,9 +180,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         lock (_gate)
         {
             if (_queue.Count >= _engine.Options.MaxQueuedOperations)
-                throw new OverloadedException(
-                    $"{_engine.Options.MaxQueuedOperations} operations of {Name} are already "
-                    + "queued (StrongStateOptions.MaxQueuedOperations).", _engine.Options.Timings.ResendEvery);
+                throw Overfull(Name, _engine.Options);
             _queue.Enqueue(operation);
             begins = !_isPumping;
             _isPumping = true;

@@ -4,7 +4,7 @@ namespace ActiveActive.Arbitration;
 /// The outbox of one hold (S18): takes events from the commits of its cells, and gives them to the couriers in order. An event that is
 /// delivered at once is written nowhere but in its cell; <see cref="OutboxKeeper"/> sees to the rest. Thread-safe.
 /// </summary>
-internal sealed class GroupOutbox : IHoldLease
+internal sealed class GroupOutbox
 {
     /// <summary>Each takes memory, and a line in the head.</summary>
     private const int MostStoredQueues = 10_000;
@@ -59,7 +59,7 @@ internal sealed class GroupOutbox : IHoldLease
     }
 
     /// <summary>Cells of its own.</summary>
-    public GrainCells CellsOf(string key) => new(_engine, this, GrainId.Create("aa.outbox", key), new(_engine, this));
+    public GrainCells CellsOf(string key) => new(_engine, GrainId.Create("aa.outbox", key), new HeldRecords(_engine, Held));
 
     /// <summary>Takes over what earlier holders have left. Comes before any commit with new events.</summary>
     public void Begin(IEnumerable<SubscriberQueue> stored, IEnumerable<OutboxEvent> inCells)

@@ -1,19 +1,13 @@
 namespace ActiveActive.Arbitration;
 
 /// <summary>The cells of one grain under a lease, by the names of states. Writes wait for room. Used by one thread at a time.</summary>
-internal sealed class GrainCells(OwnershipEngine engine, IHoldLease lease, GrainId grain, HeldRecords kept)
+internal sealed class GrainCells(OwnershipEngine engine, GrainId grain, GrainRecords kept)
 {
     private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
 
-    private readonly IGrainContext? _activation;
-
-    public GrainCells(OwnershipEngine engine, StrongActivation activation)
-        : this(engine, activation.Lease!, activation.Context.GrainId, activation.Records ??= new(engine, activation.Lease!)) =>
-        _activation = activation.Context;
-
     public GrainId Grain => grain;
 
-    public long Epoch => lease.Held.Token.Epoch;
+    public long Epoch => kept.Held.Token.Epoch;
 
     public int MaxBytes => engine.Format.MaxStateBytes;
 
@@ -21,7 +15,7 @@ internal sealed class GrainCells(OwnershipEngine engine, IHoldLease lease, Grain
     public string Limit => engine.Format.StateLimit;
 
     /// <summary>Whether the activation or its hold has ended, so that no write will ever succeed.</summary>
-    public bool AreGone => lease.Held.IsClosed || _activation?.Deactivated.IsCompleted == true;
+    public bool AreGone => kept.AreGone;
 
     /// <summary>Lets go of the cells in memory, as the end of an activation does.</summary>
     public void Release() => kept.Dispose();
@@ -35,16 +29,15 @@ internal sealed class GrainCells(OwnershipEngine engine, IHoldLease lease, Grain
 
     /// <summary>Reads a cell that does not stay in memory.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadAsideAsync(string state) =>
-        (await AsideAsync(records => records.ReadAsync(StateRecord.CellOf(Grain, state)))).Bytes;
+        (await AsideAsync(RecordVerb.Read, state, [])).Record.Bytes;
 
     /// <summary>Overwrites such a cell, or deletes it.</summary>
-    public Task WriteAsideAsync(string state, byte[] bytes) =>
-        AsideAsync(records => records.WriteAsync(StateRecord.CellOf(Grain, state), bytes, StateRecord.AnyETag));
+    public Task WriteAsideAsync(string state, byte[] bytes) => AsideAsync(RecordVerb.Write, state, bytes);
 
-    /// <summary>Uses any cells of the grain's group.</summary>
+    /// <summary>Uses any cells of a resident's group.</summary>
     public Task<T> AsideAsync<T>(Func<HeldRecords, Task<T>> use) => WithRoomAsync(async () =>
     {
-        using var records = new HeldRecords(engine, lease, kept);
+        using var records = new HeldRecords(engine, kept.Held, kept);
         return await use(records);
     });
 
@@ -63,6 +56,9 @@ internal sealed class GrainCells(OwnershipEngine engine, IHoldLease lease, Grain
 
     public StateUnreadableException Unreadable(string state, string reason) =>
         new($"the state '{state}' of {Grain} cannot be read and is left as it is: {reason}");
+
+    private Task<RecordAnswer> AsideAsync(RecordVerb verb, string state, byte[] bytes) => WithRoomAsync(
+        () => kept.RunAsync(new(verb, StateRecord.CellOf(Grain, state)) { Bytes = bytes, ETag = StateRecord.AnyETag, IsAside = true }));
 
     private async Task<T> WithRoomAsync<T>(Func<Task<T>> write)
     {

@@ -2,61 +2,59 @@ using Orleans.Storage;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>The records of a group under one lease, kept in memory until this is disposed of. Used in one activation's turns.</summary>
-/// <param name="engine">The engine.</param>
-/// <param name="lease">The activation's.</param>
-/// <param name="within">Records with whose end these end at the latest.</param>
-internal sealed class HeldRecords(OwnershipEngine engine, IHoldLease lease, HeldRecords? within = null) : IStateRecords, IDisposable
+/// <summary>The records of a group that this silo holds. They end with that hold.</summary>
+internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainRecords? within = null) : GrainRecords
 {
     private readonly Dictionary<string, StrongCell<Opaque>> _cells = [];
-    private int _writes;
+    private Dictionary<string, long>? _openedAt;
     private bool _isOver;
 
-    public bool IsWriting => _writes > 0;
+    public override HeldGroup Held => held;
 
-    /// <summary>The states of which nothing is left to import, by name.</summary>
-    public HashSet<string> Imported => field ??= [];
+    public override bool AreGone => _isOver || held.IsClosed;
 
-    public bool HasState => _cells.Values.Any(cell => StorageForms.HasState(RecordOf(cell).Bytes.Span));
+    /// <summary>Whether its user has ETags from before a handover or a migration.</summary>
+    public bool Resumes { private get; init; }
 
-    public bool Has(Receipt receipt) => _cells.Values.Any(cell => cell.Envelope.Has(receipt));
-
-    /// <inheritdoc/>
-    public async Task<StateRecord> ReadAsync(string cell) => RecordOf(await OpenAsync(cell));
-
-    /// <inheritdoc/>
-    public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag) => WriteAsync(cell, bytes, eTag, envelope: null);
-
-    /// <summary>The same, with events or receipts.</summary>
-    public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag, Envelope? envelope)
+    public override async Task<RecordAnswer> RunAsync(RecordRequest request)
     {
-        var written = await StoreAsync(cell, envelope, (committed, pending) =>
-            // Nobody can know the ETag of an earlier write in the same batch.
-            eTag == StateRecord.AnyETag || (pending.Equals(committed.Bytes) && committed.ETag == (eTag is "" ? null : eTag))
-                ? bytes
-                : throw new InconsistentStateException($"the state {cell} has changed since it was read.", committed.ETag, eTag));
-        return (written with { Bytes = bytes }).ETag;
-    }
+        if (request.IsAside)
+        {
+            using var aside = new HeldRecords(engine, held, this);
+            return await aside.RunAsync(request with { IsAside = false });
+        }
 
-    /// <inheritdoc/>
-    public async Task<StateRecord> SeedAsync(string cell, byte[] bytes)
-    {
-        try
+        var cell = await OpenAsync(request.Cell, takesPart: request.Verb >= RecordVerb.Load);
+        if (request.Decided is var (attempt, isCommitted)) cell.ParticipantIfAny?.Learn(attempt, isCommitted);
+        switch (request.Verb)
         {
-            return await StoreAsync(cell, null, (_, pending) => pending.IsEmpty ? bytes : throw new InconsistentStateException());
+            case RecordVerb.Write:
+                await StoreAsync(cell, request.Envelope, pending =>
+                    Fits(request, cell, pending) ? request.Bytes : throw Stale(request, cell));
+                break;
+            case RecordVerb.Seed:
+                await SeedAsync(cell, request.Bytes);
+                break;
+            case RecordVerb.Prepare:
+                await cell.Participant.PrepareAsync(
+                    request.Prepares.Attempt, request.Prepares.Coordinator, stored => Draft(request, cell, stored));
+                break;
+            case RecordVerb.Load when cell.ParticipantIfAny?.Prepared is { } prepared:
+                return AnswerOf(prepared, cell);
+            case RecordVerb.Load or RecordVerb.Settle when cell.IsStoredAsPrepared:
+                await cell.RewriteAsync();
+                break;
         }
-        catch (InconsistentStateException)
-        {
-            return await ReadAsync(cell);
-        }
+
+        var (index, bytes) = cell.LastWrite;
+        return new(new(index, request is { Writes: true, Verb: not RecordVerb.Seed } ? default : bytes), cell.Envelope.Receipts);
     }
 
     /// <summary>Commits a function of the stored form, whoever else is writing it.</summary>
-    public Task<StateRecord> ChangeAsync(string cell, Func<ReadOnlyMemory<byte>, byte[]> change) =>
-        StoreAsync(cell, null, (_, pending) => change(pending));
+    public async Task<bool> ChangeAsync(string cell, Func<ReadOnlyMemory<byte>, byte[]> change) =>
+        await StoreAsync(await OpenAsync(cell, takesPart: false), Envelope.None, pending => change(pending));
 
-    /// <inheritdoc/>
-    public void Dispose()
+    public override void Dispose()
     {
         _isOver = true;
         foreach (var cell in _cells.Values) engine.Cells.Detach(cell);
@@ -69,42 +67,81 @@ internal sealed class HeldRecords(OwnershipEngine engine, IHoldLease lease, Held
         return new(index, bytes);
     }
 
-    private async Task<StateRecord> StoreAsync(string name, Envelope? envelope, Func<StateRecord, ReadOnlyMemory<byte>, byte[]> next)
+    /// <summary>Events are the holder's business.</summary>
+    private static RecordAnswer AnswerOf(PreparedState prepared, StrongCell<Opaque> cell)
     {
-        _writes++;
+        var (before, after) = (Envelope.Open(prepared.Before), Envelope.Open(prepared.After));
+        return new(new(cell.LastWrite.Index, before.State), before.Envelope.Receipts)
+        {
+            Prepared = (prepared with { Before = default, After = after.Envelope.WithoutEvents.Around(after.State) }).Encode(),
+        };
+    }
+
+    private static InconsistentStateException Stale(RecordRequest request, StrongCell<Opaque> cell) =>
+        new($"the state {cell.Name} has changed since it was read.", RecordOf(cell).ETag, request.ETag);
+
+    private bool Fits(RecordRequest write, StrongCell<Opaque> cell, ReadOnlyMemory<byte> pending)
+    {
+        if (write.Replaces is { } digest) return digest == StateRecord.DigestOf(pending);
+        if (write.ETag == StateRecord.AnyETag) return true;
+
+        // Nobody can know the ETag of an earlier write in the same batch.
+        var committed = RecordOf(cell);
+        if (!pending.Equals(committed.Bytes)) return false;
+        var (stored, given) = (committed.ETag, write.ETag is "" ? null : write.ETag);
+
+        // An entry that only drops events or repairs a store keeps the index in memory, but not once the cell is loaded again.
+        return stored == given
+            || (_openedAt?.GetValueOrDefault(cell.Name) == committed.Index && stored?.Split('-')[^1] == given?.Split('-')[^1]);
+    }
+
+    private byte[] Draft(RecordRequest prepare, StrongCell<Opaque> cell, ReadOnlyMemory<byte> stored)
+    {
+        var (state, envelope) = Envelope.Open(stored);
+        if (!Fits(prepare, cell, state)) throw Stale(prepare, cell);
+        envelope = envelope.With(prepare.Envelope);
+        return envelope.Exceeds(cell.Name, prepare.Bytes.Length, engine.Format.MaxStateBytes, engine.Format.StateLimit) is { } refusal
+            ? throw refusal
+            : envelope.Around(prepare.Bytes).ToArray();
+    }
+
+    private async Task SeedAsync(StrongCell<Opaque> cell, ReadOnlyMemory<byte> bytes)
+    {
         try
         {
-            var cell = await OpenAsync(name);
-            RequireActive(name);
-            var write = StrongOperation<Opaque>.Storing(pending => next(RecordOf(cell), pending));
-            await cell.RunAsync(write.With(envelope ?? Envelope.None), CancellationToken.None);
-            return RecordOf(cell);
+            await StoreAsync(cell, Envelope.None, pending => pending.IsEmpty ? bytes : throw new InconsistentStateException());
         }
-        finally
+        catch (InconsistentStateException)
         {
-            _writes--;
+            // The state that is there is the answer.
         }
     }
 
-    private async ValueTask<StrongCell<Opaque>> OpenAsync(string name)
+    private Task<bool> StoreAsync(StrongCell<Opaque> cell, Envelope envelope, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> next)
+    {
+        RequireActive(cell.Name);
+        return cell.RunAsync(StrongOperation<Opaque>.Storing(next).With(envelope), CancellationToken.None);
+    }
+
+    private async ValueTask<StrongCell<Opaque>> OpenAsync(string name, bool takesPart)
     {
         if (!_cells.TryGetValue(name, out var cell))
         {
-            cell = await engine.Cells.AttachAsync<Opaque>(lease.Held.Group, name, Opaque.Codec);
-            if (_isOver || !_cells.TryAdd(name, cell)) engine.Cells.Detach(cell);
+            cell = await engine.Cells.AttachAsync<Opaque>(held.Group, name, Opaque.Codec);
+            if (AreGone || !_cells.TryAdd(name, cell)) engine.Cells.Detach(cell);
+            else if (Resumes) (_openedAt ??= [])[name] = cell.LastWrite.Index;
         }
 
         // It may have been transactional in the application's previous version.
-        if (cell.IsInDoubt) await cell.Participant.WhenCertainAsync();
-        await lease.RequireAsync();
+        if (!takesPart && cell.IsInDoubt) await cell.Participant.WhenCertainAsync();
+        if (!engine.Serves(held) && !await engine.WaitAsync(held)) throw engine.Locator.Refusal(held.Group);
         RequireActive(name);
         return cell;
     }
 
     private void RequireActive(string name)
     {
-        within?.RequireActive(name);
-        if (_isOver) throw new OwnerUnreachableException($"the activation that had {name} has ended: call the grain again.");
+        if (_isOver || within?.AreGone == true) throw Ended(name);
     }
 
     /// <summary>The value of a cell whose bytes only a provider's serializer understands.</summary>
@@ -116,13 +153,4 @@ internal sealed class HeldRecords(OwnershipEngine engine, IHoldLease lease, Held
 
         public T Decode<T>(ReadOnlyMemory<byte> bytes) => (T)(object)this;
     }
-}
-
-/// <summary>The right to use the cells of one hold.</summary>
-internal interface IHoldLease
-{
-    HeldGroup Held { get; }
-
-    /// <summary>Waits a short while until the hold is served; throws, known not applied, if it is not.</summary>
-    ValueTask RequireAsync();
 }

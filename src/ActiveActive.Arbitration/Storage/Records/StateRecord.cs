@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Hashing;
 using System.Security.Cryptography;
 
 namespace ActiveActive.Arbitration;
@@ -18,6 +19,8 @@ internal sealed record StateRecord([property: Id(0)] long Index, [property: Id(1
     /// <summary>The index, which is the same at every owner, and a digest: after a forced takeover an index may be used again.</summary>
     public static string ETagOf(long index, ReadOnlySpan<byte> bytes) =>
         string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 4))}");
+
+    public static ulong DigestOf(ReadOnlyMemory<byte> bytes) => XxHash3.HashToUInt64(bytes.Span);
 
     /// <summary>A grain's key may contain the separator, so the state's name must not.</summary>
     public static string CellOf(GrainId grain, string state) => $"{grain}{SuffixOf(state)}";

@@ -37,16 +37,23 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         catch (FormatException error)
         {
             if (cell is not null) Detach(cell);
-            // The other stores in the set have it too, each from the log rather than from this store.
-            var other = engine.Reports.Find(group)?.InSync.FirstOrDefault(s => s.Site != engine.Site)?.Site;
-            LogUnreadableState(logger, group, name, engine.Site, error.Message);
-            throw new StateUnreadableException(
-                $"the state {name} of group {group} cannot be read from the store of site {engine.Site}: {error.Message} "
-                + (other is { } site
-                    ? $"Site {site} has a copy of its own: 'client ownership move {site} --group {group.Value}' "
-                    + $"hands the group over to it." : "No other site has a copy: restore the store from a backup."));
+            throw Unreadable(group, name, error);
         }
     }
+
+    public StateUnreadableException Unreadable(GroupId group, string name, FormatException error)
+    {
+        // The other stores in the set have it too, each from the log rather than from this store.
+        var other = engine.Reports.Find(group)?.InSync.FirstOrDefault(s => s.Site != engine.Site)?.Site;
+        LogUnreadableState(logger, group, name, engine.Site, error.Message);
+        return new(
+            $"the state {name} of group {group} cannot be read from the store of site {engine.Site}: {error.Message} "
+            + (other is { } site
+                ? $"Site {site} has a copy of its own: 'client ownership move {site} --group {group.Value}' "
+                + $"hands the group over to it." : "No other site has a copy: restore the store from a backup."));
+    }
+
+    public HeldRecords RecordsOf(HeldGroup held, bool resumes = false) => new(engine, held) { Resumes = resumes };
 
     /// <summary>This silo's hold of a group, once it is served.</summary>
     /// <exception cref="ActiveActiveException">It is not; not applied.</exception>

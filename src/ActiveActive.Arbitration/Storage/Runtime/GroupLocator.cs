@@ -13,6 +13,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     private readonly GroupAdmission[] _groups =
         [.. Enumerable.Range(0, engine.Options.Groups).Select(group => new GroupAdmission(new(group), engine.Options.ServingWait))];
 
+    private readonly GroupAdmission?[] _placed = new GroupAdmission?[engine.Options.Groups];
     private readonly Task?[] _awaited = new Task?[engine.Options.Groups];
     private readonly Dictionary<GroupId, CancellationTokenSource> _arrivals = [];
     private TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -23,6 +24,10 @@ internal sealed class GroupLocator(OwnershipEngine engine)
 
     /// <summary>Use it under the engine's lock.</summary>
     public GroupAdmission AdmissionOf(GroupId group) => _groups[group.Value];
+
+    /// <summary>The same for its grains that are no residents.</summary>
+    public GroupAdmission PlacedIn(GroupId group) =>
+        _placed[group.Value] ??= new(group, engine.Options.ServingWait) { Residents = AdmissionOf(group) };
 
     /// <summary>Where a call for a group should go, redirects that came in since included.</summary>
     public GroupLocation Locate(GroupId group)
@@ -114,7 +119,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     {
         lock (engine.Gate)
         {
-            if (engine.Held.ContainsKey(group) && enters()) return null;
+            if (enters()) return null;
             if (!_arrivals.TryGetValue(group, out var arrival)) _arrivals.Add(group, arrival = new());
             return arrival.Token;
         }
@@ -125,7 +130,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     {
         foreach (var group in _arrivals.Keys)
             if (engine.Machine.Locate(group, now) is { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } holder }
-                && holder.Site == engine.Site)
+                && holder.Site == engine.Site && PlacedIn(group).Departure is null)
                 TellArrival(group);
     }
 

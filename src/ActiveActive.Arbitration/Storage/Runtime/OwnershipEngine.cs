@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 /// phase.</para>
 /// <para>A bug in the machine ends the incarnation and all its holds, and starts a new one: it fails closed.</para>
 /// </remarks>
-internal sealed partial class OwnershipEngine : IDisposable
+internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
 {
     private readonly StrongDiagnostics _diagnostics;
     private readonly ILogger _logger;
@@ -52,6 +52,8 @@ internal sealed partial class OwnershipEngine : IDisposable
         Reports.Observe(metrics.Meter);
     }
 
+    public event Action<MonotonicTime>? Stepped;
+
     public SiteId Site { get; }
     public string Silo { get; }
     public StrongStateOptions Options { get; }
@@ -68,7 +70,8 @@ internal sealed partial class OwnershipEngine : IDisposable
     public Pacer Pacer { get; } = new();
     public TransactionRuntime Transactions { get; }
     public Outboxes Outboxes { get; }
-    public required Action<GroupId> Rebalance { private get; init; }
+    /// <summary>Takes a <see cref="RebalanceGroup"/> or a <see cref="RenewEpoch"/>.</summary>
+    public required Action<OwnershipOutput> Move { private get; init; }
     public GroupLocator Locator { get; }
     public CellLoader Cells { get; }
     public OwnershipReports Reports { get; }
@@ -148,21 +151,6 @@ internal sealed partial class OwnershipEngine : IDisposable
         _ownership.Leave(now);
     });
 
-    public bool MayHandOver(GroupId group, SiteId to)
-    {
-        lock (_gate) return _ownership.TargetOf(group, to, Now) is not null;
-    }
-
-    /// <summary>Begins a hand-over at once; <see cref="GroupHandOvers"/> deactivates the grains first.</summary>
-    /// <returns>False when it is impossible; then nothing changes.</returns>
-    public bool HandOver(GroupId group, SiteId to)
-    {
-        var begun = false;
-        Step(now => begun = _ownership.HandOver(group, to, now));
-        if (begun) LogHandOver(_logger, group, to);
-        return begun;
-    }
-
     /// <summary>Ends every hold at once and forgets the machine: the process is about to end, or the machine is broken.</summary>
     public void Stop()
     {
@@ -195,7 +183,7 @@ internal sealed partial class OwnershipEngine : IDisposable
         lock (_gate)
         {
             if (_isStopped) return;
-            var now = Now;
+            var (now, wasServing) = (Now, only?.IsServing);
             try
             {
                 change(now);
@@ -211,6 +199,7 @@ internal sealed partial class OwnershipEngine : IDisposable
 
             if (only is null) Publish();
             else only.Publish();
+            if (only is null || only.IsServing != wasServing || only.IsClosed) Stepped?.Invoke(now);
             _trace.Write(now, _deadlineTicks);
             effects = [.. _effects];
             _effects.Clear();
@@ -278,12 +267,12 @@ internal sealed partial class OwnershipEngine : IDisposable
                 var sentAt = Now;
                 _effects.Add(() => _ = _requests.ProbeAsync(ownership, sentAt));
                 break;
-            case RebalanceGroup wanted:
-                _effects.Add(() => Rebalance(wanted.Group));
+            case RebalanceGroup or RenewEpoch:
+                _effects.Add(() => Move(output));
                 break;
             case HoldGroup hold:
                 var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
-                if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, CloseReason.Superseded);
+                if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, previous.Holder.Closed);
                 _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation, Options.ResultFilterBytes) { Since = Now });
                 Locator.TellArrival(hold.Holder.Group);
                 Metrics.Held();
@@ -369,7 +358,7 @@ internal sealed partial class OwnershipEngine : IDisposable
     private SiloOwnership CreateOwnership() =>
         new(new SiloIncarnation(Site, Silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
             [.. Options.Sites], Options.Timings)
-        { AsksToRebalance = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite };
+        { AsksToRebalance = true, HasSubleases = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
     private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);
@@ -384,9 +373,6 @@ internal sealed partial class OwnershipEngine : IDisposable
     [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
         Message = "silo incarnation {Incarnation} has ended ({Reason}) and no longer holds any group")]
     private static partial void LogIncarnationEnded(ILogger logger, string incarnation, CloseReason reason);
-
-    [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "group {Group}: being handed over to site {Site}")]
-    private static partial void LogHandOver(ILogger logger, GroupId group, SiteId site);
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Critical,
         Message = "the ownership state machine failed; all groups held here were released, and a new incarnation starts")]

@@ -137,22 +137,34 @@ internal sealed class Participant
             (_prepared, _storing) = (prepared = new(attempt, coordinator, _cell.Committed, draft), stored.Task);
         }
 
+        await StoreAsync(prepared, stored);
+        return true;
+    }
+
+    /// <summary>At the holder: prepares a change whose lock its activation's own participant has.</summary>
+    public async Task PrepareAsync(Guid attempt, int coordinator, Func<ReadOnlyMemory<byte>, byte[]> draft)
+    {
+        await LockAsync(attempt, _context.Time.GetUtcNow().UtcTicks, LockMode.Pinned);
+        PreparedState? prepared = null;
         try
         {
-            await _cell.StoreAsync(prepared);
-            lock (_gate) OnStored(attempt);
-            return true;
-        }
-        catch (ActiveActiveException error) when (error.Outcome == CallOutcome.NotApplied)
-        {
-            lock (_gate) Decide(attempt, isCommitted: false);
-            throw;
+            var before = _cell.Committed;
+            prepared = new(attempt, coordinator, before, draft(before));
         }
         finally
         {
-            lock (_gate) (_storing, _askAt) = (null, Now + _context.Limits.Patience);
-            stored.SetResult();
+            if (prepared is null) Learn(attempt, isCommitted: false);
         }
+
+        var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate) (_prepared, _storing) = (prepared, stored.Task);
+        await StoreAsync(prepared, stored);
+    }
+
+    /// <summary>At the holder: takes a decision that the activation's participant was told.</summary>
+    public void Learn(Guid attempt, bool isCommitted)
+    {
+        lock (_gate) Decide(attempt, isCommitted);
     }
 
     /// <inheritdoc cref="ITransactionParticipant.FinishAsync"/>
@@ -212,6 +224,25 @@ internal sealed class Participant
     /// <summary>Includes the lease: a later owner may have changed the state.</summary>
     private bool IsIntact(LockHolder holder, Enlistment enlistment) =>
         holder.Grant == enlistment.Grant && holder.Accesses == enlistment.Accesses && _cell.IsServed;
+
+    private async Task StoreAsync(PreparedState prepared, TaskCompletionSource stored)
+    {
+        try
+        {
+            await _cell.StoreAsync(prepared);
+            lock (_gate) OnStored(prepared.Attempt);
+        }
+        catch (ActiveActiveException error) when (error.Outcome == CallOutcome.NotApplied)
+        {
+            Learn(prepared.Attempt, isCommitted: false);
+            throw;
+        }
+        finally
+        {
+            lock (_gate) (_storing, _askAt) = (null, Now + _context.Limits.Patience);
+            stored.SetResult();
+        }
+    }
 
     private void RequireRoom()
     {
@@ -320,35 +351,6 @@ internal sealed class Participant
     {
         public TaskCompletionSource<LockHolder> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
-}
-
-/// <summary>One state within a hold, as its <see cref="Participant"/> needs it.</summary>
-internal interface IParticipantCell
-{
-    string Name { get; }
-
-    /// <summary>The effective encoded state, without prepared changes; empty if never written.</summary>
-    ReadOnlyMemory<byte> Committed { get; }
-
-    /// <summary>Whether it may be read at this instant (S4).</summary>
-    bool IsServed { get; }
-
-    /// <summary>Cancelled when the hold ends.</summary>
-    CancellationToken OwnershipLost { get; }
-
-    /// <summary>Why it is not served; known not applied.</summary>
-    ActiveActiveException Refusal();
-
-    /// <summary>Adopts the state of a committed transaction. Nothing is written: the decision is already durable.</summary>
-    void Adopt(ReadOnlyMemory<byte> state);
-
-    /// <summary>Commits a prepared state to the group's log.</summary>
-    Task StoreAsync(PreparedState prepared);
-
-    /// <summary>
-    /// Runs an ordinary operation that changes nothing, which stores the state if <see cref="Participant.IsStoredAsPrepared"/>.
-    /// </summary>
-    Task RewriteAsync();
 }
 
 /// <summary>What the participants of a silo share.</summary>

@@ -1,3 +1,4 @@
+using ActiveActive.Crdts;
 using ActiveActive.Simulation.Judging;
 
 namespace ActiveActive.Simulation.Programs;
@@ -11,13 +12,13 @@ namespace ActiveActive.Simulation.Programs;
 public sealed record Chore(
     [property: Id(0)] ChoreKind Kind, [property: Id(1)] int Grains = 0, [property: Id(2)] int Pieces = 1, [property: Id(3)] int Bytes = 0)
 {
-    /// <summary>The week of a seed. It has every kind of day once; a lost site stays lost, so that comes last.</summary>
+    /// <summary>The week of a seed. It has every kind of day once; a deploy and a lost site are not undone, so they come last.</summary>
     public static Tree<Chore> Week(int seed, IReadOnlyCollection<ChoreKind> without)
     {
         var random = new Random(seed);
         ChoreKind[] days = [ChoreKind.Calm, ChoreKind.Join, ChoreKind.StopSilo, ChoreKind.Restart, ChoreKind.HandOver, ChoreKind.StopSite];
         random.Shuffle(days);
-        return new(new(ChoreKind.Week), [.. days.Append(ChoreKind.LoseSite).Except(without).Select(Day)]);
+        return new(new(ChoreKind.Week), [.. days.Append(ChoreKind.Deploy).Append(ChoreKind.LoseSite).Except(without).Select(Day)]);
 
         Tree<Chore> Day(ChoreKind day)
         {
@@ -25,12 +26,21 @@ public sealed record Chore(
             ChoreKind[] work = [.. Enum.GetValues<ChoreKind>().Except(without)
                 .Where(kind => kind >= ChoreKind.Writes && (day == ChoreKind.Calm || kind < ChoreKind.LongCalls))];
             random.Shuffle(work);
-            return new(new(day), [.. work.Take(3).Select(kind => new Tree<Chore>(Of(kind, random), []))]);
+            return new(
+                new(day), [.. work.Take(3).Concat(OnlyOn(day).Except(without)).Select(kind => new Tree<Chore>(Of(kind, random), []))]);
         }
     }
 
     /// <inheritdoc/>
     public override string ToString() => Grains == 0 ? $"{Kind}" : $"{Kind}: {Grains} grains of {Bytes} bytes, {Pieces} each";
+
+    private static ChoreKind[] OnlyOn(ChoreKind day) => day switch
+    {
+        ChoreKind.Calm => [ChoreKind.Placed],
+        ChoreKind.Join => [ChoreKind.Fields],
+        ChoreKind.Deploy => [ChoreKind.NewClass, ChoreKind.NewVersion],
+        _ => [],
+    };
 
     private static Chore Of(ChoreKind kind, Random random) => kind switch
     {
@@ -68,6 +78,21 @@ public enum ChoreKind
 
     /// <summary>A site is killed just before the work begins.</summary>
     LoseSite,
+
+    /// <summary>The silos of one site get the next <see cref="Release"/>, one after the other.</summary>
+    Deploy,
+
+    /// <summary>Changes that are never saved.</summary>
+    Fields,
+
+    /// <summary>Calls that fail unless their grain is where its attribute says.</summary>
+    Placed,
+
+    /// <summary>The first updated silo calls the class that it has brought.</summary>
+    NewClass,
+
+    /// <summary>It makes calls that fail in the old release.</summary>
+    NewVersion,
 
     /// <summary>Awaited calls that write.</summary>
     Writes,

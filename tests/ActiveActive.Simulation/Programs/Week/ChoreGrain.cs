@@ -1,21 +1,25 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;
+using Orleans.Placement;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 
 namespace ActiveActive.Simulation.Programs;
 
 /// <summary>An ordinary Orleans grain that stores the number of each piece of work that it does.</summary>
-[GrainType("simulation.chore"), ImplicitStreamSubscription(Streams)]
-internal sealed class ChoreGrain : Grain<ChoreSheet>, IChoreGrain, IRemindable, IStreamSubscriptionObserver
+internal abstract class ChoreGrain : Grain<ChoreSheet>, IChoreGrain, IRemindable, IStreamSubscriptionObserver
 {
-    public const string Streams = "simulation.chores";
+    // Each is the name of a grain type, and of its streams.
+    public const string Usual = "simulation.chore";
+    public const string Hashed = "simulation.hashed-chore";
+    public const string New = "simulation.new-chore";
 
     /// <summary>Makes a queue or a chain last for as long as a silo takes to stop.</summary>
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(50);
 
     private bool _isUnsaved;
+    private bool _isInFields;
 
     private Meetings Meetings => ServiceProvider.GetRequiredService<Meetings>();
 
@@ -31,13 +35,16 @@ internal sealed class ChoreGrain : Grain<ChoreSheet>, IChoreGrain, IRemindable, 
     public async Task DoAsync(Chore chore, int piece)
     {
         if (chore.Kind is ChoreKind.LongCalls or ChoreKind.SlowReminders) await Meetings.JoinAsync(chore);
+        if (chore.Kind == ChoreKind.Placed && this is HashedChoreGrain hashed) hashed.RequirePlace();
+        if (chore.Kind == ChoreKind.NewVersion && ServiceProvider.GetRequiredService<Release>().Number < 2)
+            throw new NotSupportedException("a call of version 2 has reached version 1.");
         if (chore.Pieces > 1) await Task.Delay(Step);
         var noise = new byte[chore.Bytes * 3 / 4];
         new Random(piece).NextBytes(noise);
         State.Text = Convert.ToBase64String(noise);
         State.Done.Add(piece);
-        _isUnsaved = chore.Kind == ChoreKind.Saves;
-        if (!_isUnsaved) await WriteStateAsync();
+        (_isUnsaved, _isInFields) = (chore.Kind == ChoreKind.Saves, chore.Kind == ChoreKind.Fields);
+        if (!_isUnsaved && !_isInFields) await WriteStateAsync();
         if (piece + 1 == chore.Pieces) return;
 
         var self = this.AsReference<IChoreGrain>();
@@ -57,7 +64,7 @@ internal sealed class ChoreGrain : Grain<ChoreSheet>, IChoreGrain, IRemindable, 
 
     public async Task<int[]> ReadAsync()
     {
-        if (!_isUnsaved) await ReadStateAsync();
+        if (!_isUnsaved && !_isInFields) await ReadStateAsync();
         return [.. State.Done];
     }
 
@@ -67,6 +74,23 @@ internal sealed class ChoreGrain : Grain<ChoreSheet>, IChoreGrain, IRemindable, 
         handleFactory.Create<(Chore Chore, int Piece)>().ResumeAsync((item, _) => DoAsync(item.Chore, item.Piece));
 
     private void SetTimer() => this.RegisterGrainTimer(() => DoAsync(State.Planned!, 0), 10 * Step, Timeout.InfiniteTimeSpan);
+}
+
+[GrainType(Usual), ImplicitStreamSubscription(Usual)]
+internal sealed class UsualChoreGrain : ChoreGrain;
+
+[GrainType(New)]
+internal sealed class NewChoreGrain : ChoreGrain;
+
+[GrainType(Hashed), ImplicitStreamSubscription(Hashed), HashBasedPlacement]
+internal sealed class HashedChoreGrain(ISiloStatusOracle cluster) : ChoreGrain
+{
+    public void RequirePlace()
+    {
+        SiloAddress[] silos = [.. cluster.GetActiveSilos().Order()];
+        if (!silos[(this.GetGrainId().GetUniformHashCode() & int.MaxValue) % silos.Length].Equals(cluster.SiloAddress))
+            throw new NotSupportedException("the grain is not where its hash says.");
+    }
 }
 
 [Alias("simulation.IChoreGrain")]
@@ -118,7 +142,8 @@ internal sealed class ChoreWorker : Grain, IChoreWorker
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) =>
-        _kept is null ? Task.CompletedTask : GrainFactory.GetGrain<IChoreGrain>(this.GetPrimaryKeyString()).DoAsync(_kept, 0);
+        _kept is null
+            ? Task.CompletedTask : GrainFactory.GetGrain<IChoreGrain>(GrainId.Parse(this.GetPrimaryKeyString())).DoAsync(_kept, 0);
 }
 
 /// <summary>Shows without a clock whether all pieces of a chore can be under way at once. Thread-safe.</summary>

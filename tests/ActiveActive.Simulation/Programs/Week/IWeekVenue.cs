@@ -6,6 +6,9 @@ internal interface IWeekVenue : IAsyncDisposable
     /// <summary>Calls from the one silo that never stops.</summary>
     IClusterClient Front { get; }
 
+    /// <summary>Calls from the silo that a deploy has begun with.</summary>
+    IGrainFactory Updated { get; }
+
     /// <summary>Gets ready for a day's work.</summary>
     /// <returns>Calls from a silo that stops on that day; null if none does.</returns>
     Task<IGrainFactory?> BeginAsync(ChoreKind day);

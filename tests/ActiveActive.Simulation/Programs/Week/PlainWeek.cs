@@ -18,18 +18,29 @@ internal sealed class PlainWeek : IWeekVenue
     private readonly Meetings _meetings = new();
     private readonly List<IHost> _silos = [];
     private IPEndPoint? _primary;
+    private int _release = 1;
 
     public IClusterClient Front => _silos[0].Services.GetRequiredService<IClusterClient>();
+
+    public IGrainFactory Updated { get; private set; } = null!;
 
     public async Task<IGrainFactory?> BeginAsync(ChoreKind day)
     {
         while (_silos.Count < 2) await JoinAsync();
+        if (day == ChoreKind.Deploy)
+        {
+            _release++;
+            await JoinAsync();
+            Updated = _silos[^1].Services.GetRequiredService<IGrainFactory>();
+            _silos.Reverse(_silos.Count - 2, 2);
+        }
+
         return Stops(day) ? _silos[^1].Services.GetRequiredService<IGrainFactory>() : null;
     }
 
     public async Task DisturbAsync(ChoreKind day)
     {
-        if (Stops(day)) await StopLastAsync(CancellationToken.None);
+        if (Stops(day) || day == ChoreKind.Deploy) await StopLastAsync(CancellationToken.None);
         if (day is ChoreKind.Join or ChoreKind.Restart or ChoreKind.StopSite) await JoinAsync();
     }
 
@@ -59,7 +70,7 @@ internal sealed class PlainWeek : IWeekVenue
             .AddGrainStorage("Default", (services, _) => new Database(_rows, services.GetRequiredService<Serializer>()));
 
         // A silo that is voted out would end this process.
-        builder.UseOrleans(silo => Listener.AddProviders(silo).UseLocalhostClustering(port, gatewayPort: 0, _primary)
+        builder.UseOrleans(silo => new Release(_release).AddTo(silo).UseLocalhostClustering(port, gatewayPort: 0, _primary)
             .UseInMemoryReminderService().Configure<ClusterMembershipOptions>(membership => membership.LivenessEnabled = false));
         _silos.Add(builder.Build());
         await _silos[^1].StartAsync();

@@ -19,6 +19,8 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
 
     public IClusterClient Front => sites.B.Services.GetRequiredService<IClusterClient>();
 
+    public IGrainFactory Updated => sites.A.ServicesOf(Spare).GetRequiredService<IGrainFactory>();
+
     private IReadOnlyList<GroupOwnership> Owners => sites.B.Services.GetRequiredService<IGroupOwnership>().Snapshot().Groups;
 
     /// <param name="options">The judge's.</param>
@@ -42,7 +44,8 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
         var sites = await TwoSites.StartAsync(
             silo =>
             {
-                Listener.AddProviders(silo).AddMemoryGrainStorageAsDefault().Services.AddSingleton(meetings);
+                new Release(silo.Configuration[nameof(Release)] is null ? 1 : 2).AddTo(silo).AddMemoryGrainStorageAsDefault()
+                    .Services.AddSingleton(meetings);
                 silo.Configure<StrongStateOptions>(o => o.Timings = new()
                 {
                     Duration = o.Timings.Duration, PeerSilence = o.Timings.PeerSilence, RebalanceAfter = TimeSpan.FromSeconds(1),
@@ -58,7 +61,8 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
     public async Task<IGrainFactory?> BeginAsync(ChoreKind day)
     {
         await (day == ChoreKind.Join ? sites.A.StopSiloAsync(Spare) : sites.A.StartAsync());
-        await SpreadAsync(firstInA: 0);
+        await SpreadAsync(group => day == ChoreKind.Deploy || group % 2 == 0);
+        if (day == ChoreKind.Deploy) await UpdateAsync(Spare);
         if (day is ChoreKind.StopSilo or ChoreKind.Restart) await WhenSpareHoldsAsync();
         _setChanges = Owners.Sum(group => group.InSyncVersion);
         if (day == ChoreKind.LoseSite) await sites.A.KillAsync();
@@ -75,7 +79,8 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
         if (day == ChoreKind.StopSite) await sites.A.StopAsync();
         if (day is ChoreKind.Join or ChoreKind.Restart or ChoreKind.StopSite) await sites.A.StartAsync();
         if (day == ChoreKind.Join) await WhenSpareHoldsAsync();
-        if (day == ChoreKind.HandOver) await SpreadAsync(firstInA: 1);
+        if (day == ChoreKind.HandOver) await SpreadAsync(group => group % 2 == 1);
+        if (day == ChoreKind.Deploy) await UpdateAsync(0);
     }
 
     public string? HarmOf(ChoreKind day) =>
@@ -100,15 +105,22 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
             link.MaxQueuedBytes /= 10;
         });
 
+    private async Task UpdateAsync(int silo)
+    {
+        sites.A.Settings[nameof(Release)] = "next";
+        await sites.A.StopSiloAsync(silo);
+        await sites.A.StartAsync();
+    }
+
     private Task WhenSpareHoldsAsync() => UntilAsync(
         "the second silo to hold a group", () => Task.FromResult(Owners.Any(group => group.OwnerSilo == $"a-{Spare + 1}")));
 
-    /// <summary>Gives each site every second group, with both stores in sync.</summary>
-    private Task SpreadAsync(int firstInA) => Task.WhenAll(Enumerable.Range(0, Groups).Select(group => UntilAsync(
+    /// <summary>Gives each site its groups, with both stores in sync.</summary>
+    private Task SpreadAsync(Predicate<int> isInA) => Task.WhenAll(Enumerable.Range(0, Groups).Select(group => UntilAsync(
         $"group {group} to move",
         async () =>
         {
-            var (to, from) = group % 2 == firstInA ? (sites.A, sites.B) : (sites.B, sites.A);
+            var (to, from) = isInA(group) ? (sites.A, sites.B) : (sites.B, sites.A);
             if (sites.B.Find(group) is not { IsOwnerLive: true, InSync.Count: 2 } now) return false;
             if (now.OwnerSite == to.Id) return true;
 

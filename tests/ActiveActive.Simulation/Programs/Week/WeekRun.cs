@@ -20,7 +20,8 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
         {
             var (name, kind) = ($"{Tree<Chore>.Root}.{number}", day.Value.Kind);
             Job[] jobs = [.. day.Children.SelectMany((chore, i) =>
-                Enumerable.Range(0, chore.Value.Grains).Select(grain => new Job($"{name}.{i}/{grain}", kind, chore.Value)))];
+                Enumerable.Range(0, chore.Value.Grains)
+                    .Select(grain => new Job($"{name}.{i}/{grain}", kind, chore.Value, IsHashed: grain % 2 == 1)))];
             try
             {
                 await RunDayAsync(kind, jobs);
@@ -41,7 +42,7 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
         var stopping = await venue.BeginAsync(day);
 
         // What is kept in memory has to be there first. All other work races with what happens to the silos.
-        var isKept = jobs.ToLookup(job => job.Chore.Kind is ChoreKind.Saves or ChoreKind.Workers);
+        var isKept = jobs.ToLookup(job => job.Chore.Kind is ChoreKind.Saves or ChoreKind.Workers or ChoreKind.Fields);
         await StartAllAsync(isKept[true]);
         await Task.WhenAll(StartAllAsync(isKept[false]), venue.DisturbAsync(day));
         await CountAsync(jobs);
@@ -51,15 +52,16 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
 
     private Task StartAsync(Job job, IGrainFactory? stopping)
     {
-        var (chore, grain, pieces) = (job.Chore, venue.Front.GetGrain<IChoreGrain>(job.Key), Enumerable.Range(0, job.Chore.Pieces));
+        var (chore, grain, pieces) = (job.Chore, venue.Front.GetGrain<IChoreGrain>(job.Grain), Enumerable.Range(0, job.Chore.Pieces));
         return chore.Kind switch
         {
             ChoreKind.OneWayCalls => Task.WhenAll(pieces.Select(piece => grain.TellAsync(chore, piece))),
             ChoreKind.Timers or ChoreKind.Reminders or ChoreKind.SlowReminders => grain.PlanAsync(chore),
-            ChoreKind.Workers => (stopping ?? venue.Front).GetGrain<IChoreWorker>(job.Key).KeepAsync(chore, stopping is not null),
+            ChoreKind.Workers => (stopping ?? venue.Front).GetGrain<IChoreWorker>($"{job.Grain}").KeepAsync(chore, stopping is not null),
             ChoreKind.StreamBatches => venue.Front.GetStreamProvider(Listener.Streams)
-                .GetStream<(Chore, int)>(StreamId.Create(ChoreGrain.Streams, job.Key))
+                .GetStream<(Chore, int)>(StreamId.Create($"{job.Grain.Type}", job.Key))
                 .OnNextBatchAsync([.. pieces.Select(piece => (chore, piece))]),
+            ChoreKind.NewClass or ChoreKind.NewVersion => venue.Updated.GetGrain<IChoreGrain>(job.Grain).DoAsync(chore, 0),
             _ => grain.DoAsync(chore, 0),
         };
     }
@@ -85,7 +87,7 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
     {
         return Task.WhenAll(jobs.Select(job => WatchAsync(job, ReadOneAsync(job))));
 
-        async Task ReadOneAsync(Job job) => job.Done = await venue.Front.GetGrain<IChoreGrain>(job.Key).ReadAsync();
+        async Task ReadOneAsync(Job job) => job.Done = await venue.Front.GetGrain<IChoreGrain>(job.Grain).ReadAsync();
     }
 
     private async Task WatchAsync(Job job, Task call)
@@ -104,8 +106,11 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
         _faults.TryAdd(job.Key, new($"{job.Day}, {job.Chore.Kind}: {how}", $"{job.Key}: {detail}"));
 
     /// <summary>One grain's part in a chore.</summary>
-    private sealed record Job(string Key, ChoreKind Day, Chore Chore)
+    private sealed record Job(string Key, ChoreKind Day, Chore Chore, bool IsHashed)
     {
+        public GrainId Grain =>
+            GrainId.Create(Chore.Kind == ChoreKind.NewClass ? ChoreGrain.New : IsHashed ? ChoreGrain.Hashed : ChoreGrain.Usual, Key);
+
         public int[] Done { get; set; } = [];
 
         public int Lacking => Chore.Pieces - Done.Distinct().Count();

@@ -4,9 +4,11 @@ using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>A read from the far site's copy, as the silo's call filters and the grain's own would see it at the owner (S25).</summary>
-/// <remarks>Orleans' context names the relay, which has neither the grain's attributes nor its filter.</remarks>
-internal sealed class FarCall(IIncomingGrainCallContext atRelay, object grain, IIncomingGrainCallFilter[] filters)
+/// <summary>
+/// Runs a call through other filters than Orleans would: one of ours past the application's, or a read from the far site's copy on an
+/// instance of its own. Orleans' context names the relay there, which has neither the grain's attributes nor its filter (S25).
+/// </summary>
+internal sealed class IncomingCall(IIncomingGrainCallContext arrived, object grain, IIncomingGrainCallFilter[] filters)
     : IIncomingGrainCallContext
 {
     private int _stage;
@@ -15,25 +17,25 @@ internal sealed class FarCall(IIncomingGrainCallContext atRelay, object grain, I
 
     public MethodInfo ImplementationMethod => field ??= FindImplementation();
 
-    public IGrainContext TargetContext => atRelay.TargetContext;
+    public IGrainContext TargetContext => arrived.TargetContext;
 
-    public IInvokable Request => atRelay.Request;
+    public IInvokable Request => arrived.Request;
 
-    public GrainId? SourceId => atRelay.SourceId;
+    public GrainId? SourceId => arrived.SourceId;
 
-    public GrainId TargetId => atRelay.TargetId;
+    public GrainId TargetId => arrived.TargetId;
 
-    public GrainInterfaceType InterfaceType => atRelay.InterfaceType;
+    public GrainInterfaceType InterfaceType => arrived.InterfaceType;
 
-    public string InterfaceName => atRelay.InterfaceName;
+    public string InterfaceName => arrived.InterfaceName;
 
-    public string MethodName => atRelay.MethodName;
+    public string MethodName => arrived.MethodName;
 
-    public MethodInfo InterfaceMethod => atRelay.InterfaceMethod;
+    public MethodInfo InterfaceMethod => arrived.InterfaceMethod;
 
-    public object? Result { get => atRelay.Result; set => atRelay.Result = value; }
+    public object? Result { get => arrived.Result; set => arrived.Result = value; }
 
-    public Response? Response { get => atRelay.Response; set => atRelay.Response = value; }
+    public Response? Response { get => arrived.Response; set => arrived.Response = value; }
 
     public async Task Invoke()
     {
@@ -41,7 +43,6 @@ internal sealed class FarCall(IIncomingGrainCallContext atRelay, object grain, I
         try
         {
             if (stage < filters.Length) await filters[stage].Invoke(this);
-            else if (stage == filters.Length && grain is IIncomingGrainCallFilter own) await own.Invoke(this);
             else if ((Response = await Request.Invoke()).Exception is { } thrown) ExceptionDispatchInfo.Throw(thrown);
         }
         finally

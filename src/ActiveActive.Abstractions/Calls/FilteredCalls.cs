@@ -1,0 +1,41 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.CodeGeneration;
+using Orleans.Serialization.Invocation;
+
+namespace ActiveActive;
+
+/// <summary>Runs the outgoing filters once around a whole call, with all its redirects and waits (S31).</summary>
+internal sealed class FilteredCalls(IGrainReferenceRuntime calls, IOutgoingGrainCallFilter[] filters, IGrainContextAccessor? caller)
+    : IGrainReferenceRuntime
+{
+    private readonly IOutgoingGrainCallFilter[] _ofOwnCalls = Array.FindAll(filters, OwnCalls.AreSeenBy);
+
+    public static IGrainReferenceRuntime Around(IGrainReferenceRuntime calls, IServiceProvider services) =>
+        services.GetServices<IOutgoingGrainCallFilter>().ToArray() is [_, ..] filters
+            ? new FilteredCalls(calls, filters, services.GetService<IGrainContextAccessor>())
+            : calls;
+
+    public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        (await RunAsync(reference, request, async () =>
+            Response.FromResult(await calls.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false)))
+            .ConfigureAwait(false)).GetResult<T>();
+
+    public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        new(RunAsync(reference, request, async () =>
+        {
+            await calls.InvokeMethodAsync(reference, request, options).ConfigureAwait(false);
+            return Response.Completed;
+        }));
+
+    public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        InvokeMethodAsync(reference, request, options).AsTask().Ignore();
+
+    public object Cast(IAddressable grain, Type interfaceType) => calls.Cast(grain, interfaceType);
+
+    private async Task<Response> RunAsync(GrainReference reference, IInvokable request, Func<Task<Response>> send)
+    {
+        var call = new OutgoingCall(reference, request, caller?.GrainContext, OwnCalls.Includes(request) ? _ofOwnCalls : filters, send);
+        await call.Invoke().ConfigureAwait(false);
+        return call.Response!;
+    }
+}

@@ -1,0 +1,46 @@
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using static ActiveActive.OrleansMembers;
+
+namespace ActiveActive;
+
+/// <summary>What gateways and front ends use of the internals of Orleans' client.</summary>
+internal static class ClientInternals
+{
+    /// <summary>The service that has a client's id.</summary>
+    public static Type Details => field ??= TypeOf("Core", "LocalClientDetails");
+
+    public static Func<object, object> IdInDetails => field ??= Getter<object>(Details, "ClientId");
+
+    private static Type Runtime => field ??= TypeOf("Core", "OutsideRuntimeClient");
+
+    private static FieldInfo Observers => field ??= Field(Runtime, "localObjects");
+
+    private static MethodInfo Add => field ??= Method(Observers.FieldType, "TryRegister", 2);
+
+    private static MethodInfo Remove => field ??= Method(Observers.FieldType, "TryDeregister", 1);
+
+    private static ConstructorInfo ObserverId =>
+        field ??= Constructor(TypeOf("Core.Abstractions", "Runtime.ObserverGrainId"), typeof(GrainId));
+
+    private static Func<object, object?[]> Buckets => field ??= Getter<object?[]>(Runtime, "MessageCenter", "grainBuckets");
+
+    /// <summary>The function by which a client finds a hash code's bucket.</summary>
+    private static Func<int, uint, uint> Modulo => field ??= Array.Find(
+            TypeOf("Core", "Messaging.ClientMessageCenter").GetMethods(BindingFlags.Static | BindingFlags.NonPublic),
+            method => method.Name.Contains("GetHashCodeModulo", StringComparison.Ordinal))?.CreateDelegate<Func<int, uint, uint>>()
+        ?? throw Changed("how a client chooses a connection");
+
+    /// <summary>A client's table of observers.</summary>
+    public static object ObserversOf(IServiceProvider client) => Observers.GetValue(client.GetRequiredService(Runtime))!;
+
+    public static void Register(object table, GrainId id, IGrainObserver observer) =>
+        Add.Invoke(table, [observer, ObserverId.Invoke([id])]);
+
+    public static void Deregister(object table, GrainId id) => Remove.Invoke(table, [ObserverId.Invoke([id])]);
+
+    /// <summary>The connection that a started client keeps for each bucket of grains.</summary>
+    public static object?[] ConnectionsOf(IServiceProvider client) => Buckets(client.GetRequiredService(Runtime));
+
+    public static int BucketOf(GrainId grain, int buckets) => (int)Modulo(grain.GetHashCode(), (uint)buckets);
+}

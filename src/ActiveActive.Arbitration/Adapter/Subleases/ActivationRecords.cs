@@ -1,0 +1,93 @@
+using ActiveActive.Protocol.Ownership;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// One activation's records, at whichever silo of the site holds its group. A request that meets a handover goes on to the next holder.
+/// Used in the activation's turns.
+/// </summary>
+internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells, HolderLink holders) : GrainRecords
+{
+    private volatile HeldRecords? _here;
+    private Action? _whenWritten;
+    private int _writes;
+    private bool _isOver;
+
+    public override HeldGroup Held => lease.Held;
+
+    public override bool AreGone => _isOver || lease.IsLost;
+
+    public bool IsWriting => _writes > 0;
+
+    /// <summary>The states of which nothing is left to import, by name.</summary>
+    public HashSet<string> Imported => field ??= [];
+
+    /// <summary>Whether it has read or written a state that exists.</summary>
+    public bool HasState { get; private set; }
+
+    /// <summary>The latest of each group, in any of its states.</summary>
+    public Envelope Receipts { get; set; } = Envelope.None;
+
+    public override async Task<RecordAnswer> RunAsync(RecordRequest request)
+    {
+        if (request.Writes) _writes++;
+        try
+        {
+            for (var (tries, until) = (1, default(MonotonicTime?)); ; tries++)
+            {
+                var holder = _isOver ? throw Ended(request.Cell) : await lease.RequireAsync();
+                try
+                {
+                    return Note(request, await SendAsync(holder, request));
+                }
+                catch (ActiveActiveException moved) when (moved is NotOwnerException or OwnerUnreachableException && !lease.IsResident)
+                {
+                    if (!await lease.PauseAsync(tries, until ??= lease.PatientUntil)) throw;
+                }
+            }
+        }
+        catch (OutcomeUnknownException)
+        {
+            // Its memory may differ from what is stored, and the write may yet arrive.
+            lease.GiveUp();
+            throw;
+        }
+        finally
+        {
+            if (request.Writes && --_writes == 0) Interlocked.Exchange(ref _whenWritten, null)?.Invoke();
+        }
+    }
+
+    /// <summary>Lets go of a hold that has ended, which an idle grain would keep in memory. Any thread.</summary>
+    public void OnHoldEnded() => _here = null;
+
+    /// <summary>Runs an action once no write is under way: now, if none is.</summary>
+    public void WhenWritten(Action then)
+    {
+        if (IsWriting) _whenWritten = then;
+        else then();
+    }
+
+    public override void Dispose()
+    {
+        _isOver = true;
+        _here?.Dispose();
+    }
+
+    private Task<RecordAnswer> SendAsync(SubleaseView holder, RecordRequest request)
+    {
+        if (_isOver) throw Ended(request.Cell);
+        var resumes = !lease.Booking.Predecessor.IsDefault || holder.Location!.Epoch.Value != lease.Token.Epoch;
+        if (holder.Held is not { } held)
+            return holders.RunAsync(holder.Location!.Holder!.Silo, new(lease.Group, lease.Booking, resumes, request), lease.OwnershipLost);
+        return (_here is { } open && open.Held == held ? open : _here = cells.RecordsOf(held, resumes)).RunAsync(request);
+    }
+
+    private RecordAnswer Note(RecordRequest request, RecordAnswer answer)
+    {
+        HasState |= StorageForms.HasState(answer.Record.Bytes.Span) || StorageForms.HasState(request.Bytes.Span);
+        foreach (var receipt in answer.Receipts)
+            if (!Receipts.Has(receipt)) Receipts = Receipts.With(new([], [receipt]));
+        return answer;
+    }
+}

@@ -1,0 +1,14 @@
+using ActiveActive.Arbitration;
+
+namespace ActiveActive.Tests;
+
+internal static class SuddenHandOvers
+{
+    /// <summary>Begins a handover without deactivating any grain.</summary>
+    public static bool HandOver(this OwnershipEngine engine, GroupId group, SiteId to)
+    {
+        var hasBegun = false;
+        engine.Step(now => hasBegun = engine.Machine.HandOver(group, to, now));
+        return hasBegun;
+    }
+}
