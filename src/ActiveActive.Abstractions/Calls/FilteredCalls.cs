@@ -5,14 +5,15 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive;
 
 /// <summary>Runs the outgoing filters once around a whole call, with all its redirects and waits (S31).</summary>
-internal sealed class FilteredCalls(IGrainReferenceRuntime calls, IOutgoingGrainCallFilter[] filters, IGrainContextAccessor? caller)
+internal sealed class FilteredCalls(IGrainReferenceRuntime calls, IOutgoingGrainCallFilter[] filters, Func<IGrainContext?> caller)
     : IGrainReferenceRuntime
 {
     private readonly IOutgoingGrainCallFilter[] _ofOwnCalls = Array.FindAll(filters, OwnCalls.AreSeenBy);
 
-    public static IGrainReferenceRuntime Around(IGrainReferenceRuntime calls, IServiceProvider services) =>
+    public static IGrainReferenceRuntime Around(
+        IGrainReferenceRuntime calls, IServiceProvider services, Func<IGrainContext?>? caller = null) =>
         services.GetServices<IOutgoingGrainCallFilter>().ToArray() is [_, ..] filters
-            ? new FilteredCalls(calls, filters, services.GetService<IGrainContextAccessor>())
+            ? new FilteredCalls(calls, filters, caller ?? (static () => null))
             : calls;
 
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -34,7 +35,7 @@ internal sealed class FilteredCalls(IGrainReferenceRuntime calls, IOutgoingGrain
 
     private async Task<Response> RunAsync(GrainReference reference, IInvokable request, Func<Task<Response>> send)
     {
-        var call = new OutgoingCall(reference, request, caller?.GrainContext, OwnCalls.Includes(request) ? _ofOwnCalls : filters, send);
+        var call = new OutgoingCall(reference, request, caller(), OwnCalls.Includes(request) ? _ofOwnCalls : filters, send);
         await call.Invoke().ConfigureAwait(false);
         return call.Response!;
     }

@@ -53,7 +53,9 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
     {
         if (sharing.Activations != GrainActivations.Single) yield break;
         foreach (var attribute in grain.GetCustomAttributes().Where(found => found is PlacementAttribute or PlacementFilterAttribute))
-            yield return $"[{attribute.GetType().Name.Replace("Attribute", "", StringComparison.Ordinal)}] no longer decides where it runs";
+            if (StrongGrainClass.IsResident(grain))
+                yield return $"[{attribute.GetType().Name.Replace("Attribute", "", StringComparison.Ordinal)}] no longer decides where "
+                    + "it runs";
         if (Inherits(EventSourcing) && !States.Any(state => state.IsJournal))
             yield return "it stores its events itself, where both sites must reach them";
     }

@@ -1,29 +1,31 @@
 using ActiveActive.Arbitration;
-using static ActiveActive.Tests.Strong.StrongWorld;
+using ActiveActive.Conformance;
+using ActiveActive.Tests.Habits;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Tests.Strong;
 
 /// <summary>The lease of one activation, whose life is shorter than that of its group's hold.</summary>
 public sealed class ActivationLeaseTests
 {
-    /// <summary>A hold keeps everything in memory that subscribes to its end.</summary>
+    /// <summary>The hold would keep it in memory.</summary>
     [Fact]
-    public async Task OwnershipLost_ActivationEndedBefore_IsToldToTheOthersOnly()
+    public async Task Activation_HasEnded_LeavesTheRosterAndTheSublease()
     {
-        await using var world = await StrongWorld.StartAsync(silosAtA: 1);
-        var (silo, grain) = (world["a-1"], GrainOf(world["a-1"], world.KeyAt("a-1")).GetGrainId());
-        // Notified in reverse order, so the ended activation would come first.
-        var (alive, ended) = (StubGrainContext.Of(grain), StubGrainContext.Of(grain));
-        foreach (var context in new[] { alive, ended })
+        await using var sites = await ScriptedSites.StartAsync();
+        var (runtime, ended) = (sites.A.Services.GetRequiredService<StrongStateRuntime>(), Task.CompletedTask);
+        await sites.A.Grains.Script<Owned>("x").ReadAsync(g => ended = g.GrainContext.Deactivated);
+        Assert.Equal((false, false), AreEmpty());
+
+        await sites.A.Grains.Script<Owned>("x").Grain.AsReference<Orleans.Core.Internal.IGrainManagementExtension>().DeactivateOnIdle();
+        await ended.WaitAsync(LastResort.Limit);
+
+        Assert.Equal((true, true), AreEmpty());
+
+        (bool, bool) AreEmpty()
         {
-            var lease = new ActivationLease(silo.Engine, (IGrainContext)(object)context, StrongGroups.Of(grain, world.Options.Groups));
-            await lease.OnStart(TestContext.Current.CancellationToken);
-            if (context == ended) await lease.OnStop(TestContext.Current.CancellationToken);
+            lock (runtime.Engine.Gate)
+                return (runtime.Engine.Machine.RosterOf(new(0))!.IsEmpty, runtime.Placed[new(0)].Sublease.Machine.IsVacant);
         }
-
-        await silo.Grains.GetGrain<IStrongGroupGrain>(StrongGroups.Of(grain, world.Options.Groups).Value).HandOverAsync(B).WaitAsync(Limit);
-        await alive.Told.Task.WaitAsync(Limit);
-
-        Assert.False(ended.Told.Task.IsCompleted);
     }
 }

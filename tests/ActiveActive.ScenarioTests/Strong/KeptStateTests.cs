@@ -62,8 +62,8 @@ public sealed class KeptStateTests
     {
         await using var world = await StrongWorld.StartAsync(silosAtA: 1);
         var (silo, grain) = (world["a-1"], GrainOf(world["a-1"], world.KeyAt("a-1")));
-        var newer = new StrongStateFacet<Tally>(
-            silo.Engine, new NewerCodec(), (IGrainContext)(object)StubGrainContext.Of(grain.GetGrainId()), new("tally"));
+        var context = (IGrainContext)(object)StubGrainContext.Of(grain.GetGrainId());
+        var newer = new StrongStateFacet<Tally>(silo.Engine, context, new(context, new("tally"), new NewerCodec()));
         await newer.UpdateAsync(t => t.Value = 5, cancellationToken: TestContext.Current.CancellationToken).WaitAsync(Limit);
         await newer.OnStop(TestContext.Current.CancellationToken);
 

@@ -54,7 +54,7 @@ public sealed class OrleansHabitsTests(CalmWorld calm) : IClassFixture<CalmWorld
     [Fact]
     public void Relay_OfAGrainClass_HasItsNameAndInterfaces()
     {
-        var relay = StrongRelay.Of(typeof(HabitGrain));
+        var relay = StrongRelay.Of(typeof(HabitGrain), new(new ServiceCollection()));
 
         Assert.Equal(typeof(HabitGrain).FullName, relay.GetType().FullName);
         Assert.IsAssignableFrom<IHabitGrain>(relay);

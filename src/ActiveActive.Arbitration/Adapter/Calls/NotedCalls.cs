@@ -20,8 +20,11 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     public const string Unfiltered = "aa.unfiltered";
 
     /// <summary>What a reference calls through.</summary>
-    public static IGrainReferenceRuntime Around(IGrainReferenceRuntime calls, IServiceProvider services) =>
-        FilteredCalls.Around(new NotedCalls(calls, services.GetRequiredService<StrongActivations>()), services);
+    public static IGrainReferenceRuntime Around(IGrainReferenceRuntime calls, IServiceProvider services)
+    {
+        var activations = services.GetRequiredService<StrongActivations>();
+        return FilteredCalls.Around(new NotedCalls(calls, activations), services, () => activations.RunningContext);
+    }
 
     /// <summary>
     /// Makes references use it. The silo's <see cref="IGrainReferenceRuntime"/> stays Orleans' own, because Orleans' <c>IGrainFactory</c>

@@ -32,6 +32,7 @@ internal sealed class AbsentClassCalls(IGrainReferenceRuntime calls, IServicePro
     {
         var call = Addressee.Of(reference);
         if (Classes.RunsInSite(call)) return null;
+        await services.GetRequiredService<PeerClasses>().RefreshAsync();
         var bounds = services.GetRequiredService<WaitingWork>();
         var (began, limit) = (bounds.Time.GetTimestamp(), (request.GetDefaultResponseTimeout() ?? bounds.Patience) * 0.9);
         for (var tries = 0; !Classes.RunsInSite(call); tries++)

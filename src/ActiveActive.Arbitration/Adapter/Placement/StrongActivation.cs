@@ -186,6 +186,9 @@ internal sealed class StrongActivations(IServiceProvider services)
     /// <summary>That of the grain whose code is running; null for a relay and for any other code.</summary>
     public StrongActivation? Running => Of(Contexts.GrainContext) is { IsRelay: false } activation ? activation : null;
 
+    /// <summary>Null outside any grain or system target.</summary>
+    public IGrainContext? RunningContext => Contexts.GrainContext is { } context && !context.GrainId.IsClient() ? context : null;
+
     // Resolved late: it depends on the services that make references.
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 

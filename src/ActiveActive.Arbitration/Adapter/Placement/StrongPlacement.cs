@@ -37,8 +37,16 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
         if (grains.Of(grainClass).Activations != GrainActivations.Single) return;
         if (grains.AwaitsOwner(grainClass)) properties[StrongGroups.AwaitsOwnerProperty] = "true";
         var own = properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy, "");
-        if (StrongGrainClass.IsResident(grainClass)) new ImmovableAttribute().Populate(services, grainClass, grainType, properties);
-        else properties[StrongGrainTypes.Placement] = own == ReplicatedPartitions.Placement ? "" : own;
+        if (StrongGrainClass.IsResident(grainClass))
+        {
+            new ImmovableAttribute().Populate(services, grainClass, grainType, properties);
+            properties.Remove(WellKnownGrainTypeProperties.PlacementFilter);
+        }
+        else
+        {
+            properties[StrongGrainTypes.Placement] = own == ReplicatedPartitions.Placement ? "" : own;
+        }
+
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
         if (!StrongGrainClass.KeepsTurns(grainClass)) properties[WellKnownGrainTypeProperties.Reentrant] = "true";
         properties[StrongGroups.GrainProperty] = options.Value.Groups.ToString(CultureInfo.InvariantCulture);

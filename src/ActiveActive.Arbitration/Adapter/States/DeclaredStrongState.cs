@@ -6,6 +6,9 @@ namespace ActiveActive.Arbitration;
 internal sealed class DeclaredStrongState<T>(IGrainContext grain, StrongStateAttribute attribute, IStrongStateCodec codec)
     where T : class, new()
 {
+    /// <summary>Null in a silo without replicated state.</summary>
+    public IStateKinds? Kinds { private get; init; }
+
     public string Name => attribute.Name;
 
     public IStrongStateCodec Codec => codec;
@@ -13,7 +16,7 @@ internal sealed class DeclaredStrongState<T>(IGrainContext grain, StrongStateAtt
     /// <summary>The name of its cell, unless it has been replicated state.</summary>
     public string RequireCell()
     {
-        grain.ActivationServices.GetService<IStateKinds>()?.Require(grain.GrainId, Name);
+        Kinds?.Require(grain.GrainId, Name);
         return StateRecord.CellOf(grain.GrainId, Name);
     }
 

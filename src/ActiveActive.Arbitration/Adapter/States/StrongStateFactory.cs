@@ -26,7 +26,7 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
         codec ??= services.GetRequiredService<IStrongStateCodec>();
         if (metadata.ImportFrom is { } provider && codec is JsonStrongStateCodec json) codec = json.After(provider);
-        var declared = new DeclaredStrongState<T>(context, metadata, codec);
+        var declared = new DeclaredStrongState<T>(context, metadata, codec) { Kinds = services.GetService<IStateKinds>() };
         var activation = context.GetComponent<StrongActivation>()!;
         if (form == StrongStateForm.Strong) return Attach(new StrongStateFacet<T>(engine, context, declared), activation, metadata);
         var leased =

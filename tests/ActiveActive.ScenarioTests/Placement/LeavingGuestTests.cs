@@ -1,0 +1,100 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Conformance;
+using ActiveActive.Tests.Habits;
+using ActiveActive.Tests.Outbox;
+using ActiveActive.Tests.Sharing;
+
+namespace ActiveActive.Tests.Placement;
+
+/// <summary>S12, S14 and S30: how the activations end that do not run at their holder.</summary>
+public sealed class LeavingGuestTests
+{
+    [Fact]
+    public async Task HandOver_ToTheOtherSite_LetsGuestsSave()
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var (script, other) = (sites.Grains.Script<Declared>("guest"), sites.Grains.Script<Declared>("guest's other"));
+        var grain = await sites.ActivateAsync(sites.Guest, script);
+        grain.OnDeactivate = () =>
+            Task.WhenAll(grain.IncrementAsync(), grain.Other<Declared>("'s other").AskAsync(g => g.IncrementAsync()));
+
+        await sites.Sites.HandOverAsync();
+
+        Assert.Equal(["2", "2"], [await script.AskAsync(g => g.IncrementAsync()), await other.AskAsync(g => g.IncrementAsync())]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stop_OfOneSilo_EndsOnlyItsOwnActivations(bool isHolder)
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var stopping = isHolder ? sites.Holder : sites.Guest;
+        var (staying, leaving) = (sites.Grains.Script<Declared>("stays"), sites.Grains.Script<Declared>("leaves"));
+        await sites.ActivateAsync(1 - stopping, staying);
+        await staying.ReadAsync(g => g.Page.State.Count = 7);
+        var grain = await sites.ActivateAsync(stopping, leaving);
+        grain.OnDeactivate = grain.IncrementAsync;
+
+        await sites.Sites.A.StopSiloAsync(stopping, TestContext.Current.CancellationToken);
+
+        Assert.Equal(["8", "2"], [await staying.AskAsync(g => g.IncrementAsync()), await leaving.AskAsync(g => g.IncrementAsync())]);
+    }
+
+    [Fact]
+    public async Task Guest_FallsSilentDuringACall_IsFencedAndCannotWrite()
+    {
+        var isCut = false;
+        await using var sites = await GuestSites.StartAsync(silo => silo.AddOutgoingFault(
+            call => Volatile.Read(ref isCut) && call.Grain is IGuestService ? throw new TimeoutException() : call.Invoke()));
+        var (script, begun, woken) = (sites.Grains.Script<Declared>("paused"), new Signal(), new Signal());
+        var (grain, bystander) = (await sites.ActivateAsync(sites.Guest, script), sites.Grains.Script<InField>("bystander"));
+        (await sites.ActivateAsync(sites.Holder, bystander)).Count = 7;
+        var (token, lost, late) = (grain.GetFencingToken(), grain.GetOwnershipLost(), new TaskCompletionSource<Exception?>());
+        await script.SendAsync(async g =>
+        {
+            begun.SetResult();
+            await woken.WaitAsync();
+            return late.TrySetResult(await Record.ExceptionAsync(g.IncrementAsync));
+        });
+        await begun.WaitAsync();
+
+        Volatile.Write(ref isCut, true);
+        var holder = sites.RuntimeOf(sites.Holder);
+        await Until.TrueAsync("a new epoch", () =>
+        {
+            var isLost = lost.IsCancellationRequested;
+            if (!isLost && holder.Engine.LeaseRemaining > TimeSpan.FromMinutes(2)) sites.Sites.A.Clock.Advance(TimeSpan.FromSeconds(1));
+            return isLost && holder.Find(new(0)) is { IsServedHere: true } now && now.Epoch > token.Epoch;
+        });
+        Volatile.Write(ref isCut, false);
+        var write = new RecordRequest(RecordVerb.Write, StateRecord.CellOf(grain.GetGrainId(), "page")) { ETag = StateRecord.AnyETag };
+        var delayed = new GuestRequest(new(0), new(grain.GetGrainId(), grain.GrainContext.ActivationId), Resumes: false, write);
+        await Assert.ThrowsAsync<OwnerUnreachableException>(() => holder.Guests.RunAsync(delayed));
+        woken.SetResult();
+
+        var refusal = Assert.IsAssignableFrom<ActiveActiveException>((await late.Task.WaitAsync(LastResort.Limit))?.GetBaseException());
+        Assert.Equal(CallOutcome.NotApplied, refusal.Outcome);
+        Assert.Equal("1 True", await script.AskAsync(async g => $"{await g.IncrementAsync()} {g.GetFencingToken().Epoch > token.Epoch}"));
+        Assert.Equal("7", await bystander.ReadAsync(g => g.Count));
+    }
+
+    [Fact]
+    public async Task Write_OfAGuest_LosesItsAnswer_IsUnknownAndTheGrainReadsAgain()
+    {
+        var drops = 1;
+        await using var sites = await GuestSites.StartAsync(silo => silo.AddOutgoingFault(async call =>
+        {
+            var isWrite = call.Grain is IGuestService && call.Request.GetArgument(0) is GuestRequest { Request.Writes: true };
+            await call.Invoke();
+            if (isWrite && drops-- > 0) throw new TimeoutException();
+        }));
+        var script = sites.Grains.Script<Declared>("x");
+        await sites.ActivateAsync(sites.Guest, script);
+
+        var error = await Assert.ThrowsAnyAsync<Exception>(() => script.AskAsync(g => g.IncrementAsync()));
+
+        Assert.IsType<OutcomeUnknownException>(error.GetBaseException());
+        Assert.Equal("2", await script.AskAsync(g => g.IncrementAsync()));
+    }
+}
