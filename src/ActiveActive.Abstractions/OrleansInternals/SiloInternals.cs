@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Linq.Expressions;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,6 +36,22 @@ internal static class SiloInternals
     private static (MethodInfo Local, MethodInfo Anywhere) ClientLookups =>
         (Method(Clients, "TryLocalLookup", 2), Method(Clients, "Lookup", 1));
 
+    private static Type Caller => field ??= TypeOf("Runtime", "Runtime.InsideRuntimeClient");
+
+    private static Func<object, IDictionary> OpenCalls => field ??= Getter<IDictionary>(Caller, "callbacks");
+
+    private static Func<object, SiloAddress?> SiloOfCall =>
+        field ??= Getter<SiloAddress?>(TypeOf("Core", "Runtime.CallbackData"), "Message", "TargetSilo");
+
+    private static Func<object, bool> IsSystemCall =>
+        field ??= Getter<bool>(TypeOf("Core", "Runtime.CallbackData"), "Message", "IsSystemMessage");
+
+    private static FieldInfo[] Caches =>
+    [
+        Field(TypeOf("Runtime", "Runtime.GrainDirectory.LocalGrainDirectory"), "<DirectoryCache>k__BackingField"),
+        Field(TypeOf("Runtime", "Runtime.GrainDirectory.CachedGrainLocator"), "cache"),
+    ];
+
     private static FieldInfo GrainOfReminder => field ??= Field(TypeOf("Reminders", "ReminderData"), nameof(GrainId));
 
     private static (MethodInfo Get, MethodInfo Set) Status =>
@@ -51,6 +68,14 @@ internal static class SiloInternals
     public static (TryFindClient Local, Func<GrainId, ValueTask<List<GrainAddress>>> Anywhere) ClientDirectory(IServiceProvider silo) => (
         ClientLookups.Local.CreateDelegate<TryFindClient>(silo.GetRequiredService(Clients)),
         ClientLookups.Anywhere.CreateDelegate<Func<GrainId, ValueTask<List<GrainAddress>>>>(silo.GetRequiredService(Clients)));
+
+    /// <summary>The <c>IGrainDirectoryCache</c> of Orleans' own directory, and that of all others.</summary>
+    public static IEnumerable<object?> AddressCaches(IServiceProvider silo) =>
+        Caches.Select(cache => cache.GetValue(silo.GetRequiredService(cache.DeclaringType!)));
+
+    /// <summary>How many unanswered grain calls were sent to another silo, wherever that has passed them on to.</summary>
+    public static int CountCalls(IServiceProvider silo, SiloAddress to) =>
+        OpenCalls(silo.GetRequiredService(Caller)).Values.Cast<object>().Count(call => to.Equals(SiloOfCall(call)) && !IsSystemCall(call));
 
     /// <summary>Makes references of a generated class.</summary>
     public static Func<GrainReferenceShared, IdSpan, GrainReference> FactoryOf(Type proxy)

@@ -1,8 +1,8 @@
 namespace ActiveActive;
 
 /// <summary>
-/// Gives each grain of a class one activation across all sites, on the silo that holds its ownership group. It starts no call and no timer
-/// tick without that silo's lease (S14), and is otherwise an ordinary Orleans grain.
+/// Gives each grain of a class one activation across all sites, in the site that owns its group. It starts no call and no timer
+/// tick without a lease (S14), and is otherwise an ordinary Orleans grain.
 /// </summary>
 /// <remarks>Its stored states and reminders become strong state, so that they follow it. <see cref="SharingOptions"/> does the same for
 /// classes that cannot be changed.</remarks>

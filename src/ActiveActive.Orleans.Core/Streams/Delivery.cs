@@ -168,7 +168,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
             return;
         }
 
-        (Position, _token, _lastGood, _throwingSince, _failures) = (end, stream.Orleans.TokenAfter(batch), null, null, 0);
+        (Position, _token, _lastGood, _throwingSince, _failures) = (end, OrleansStreams.TokenAfter(batch), null, null, 0);
         _wasDown = false;
         stream.Reports.OnDelivered(stream.Id, subscriber.Id, _consumers.First, batch);
     }
@@ -191,7 +191,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         {
             await CallAsync(async consumer =>
             {
-                await stream.Orleans.FailAsync(consumer, subscriber.Id, error);
+                await OrleansStreams.FailAsync(consumer, subscriber.Id, error);
                 return null;
             });
         }

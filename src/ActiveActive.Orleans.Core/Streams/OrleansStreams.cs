@@ -24,11 +24,11 @@ internal sealed class OrleansStreams(IServiceProvider services)
     public IStreamPubSub Implicit => field ??=
         (IStreamPubSub)StreamInternals.PubSub.Invoke(services.GetService(StreamInternals.ProviderRuntime), StreamPubSubType.ImplicitOnly)!;
 
-    public IEnumerable<PubSubSubscriptionState> ConsumersIn(object state) =>
+    public static IEnumerable<PubSubSubscriptionState> ConsumersIn(object state) =>
         (IEnumerable<PubSubSubscriptionState>)StreamInternals.Consumers.Invoke(state)!;
 
     /// <summary>Makes batches that any silo or client with Orleans' streams can read.</summary>
-    public Func<MemoryMessageData, IBatchContainer> BatchesOf(Type serializerType, IMemoryMessageBodySerializer serializer)
+    public static Func<MemoryMessageData, IBatchContainer> BatchesOf(Type serializerType, IMemoryMessageBodySerializer serializer)
     {
         var make = StreamInternals.BatchesOf(typeof(MemoryMessageData), serializerType);
         return message => (IBatchContainer)make.Invoke(message, serializer);
@@ -46,11 +46,11 @@ internal sealed class OrleansStreams(IServiceProvider services)
         ReadAsync(StreamInternals.Ask.Invoke(consumer, GuidId.GetGuidId(id), CancellationToken.None));
 
     /// <summary>Calls the observer's <c>OnErrorAsync</c>.</summary>
-    public Task FailAsync(IAddressable consumer, Guid id, Exception error) =>
+    public static Task FailAsync(IAddressable consumer, Guid id, Exception error) =>
         (Task)StreamInternals.Fail.Invoke(consumer, GuidId.GetGuidId(id), error, CancellationToken.None)!;
 
     /// <summary>The token that a consumer expects once it has taken a batch.</summary>
-    public object TokenAfter(IBatchContainer batch) => StreamInternals.Delivered.Invoke(null, batch.SequenceToken)!;
+    public static object TokenAfter(IBatchContainer batch) => StreamInternals.Delivered.Invoke(null, batch.SequenceToken)!;
 
     /// <summary>Whether a token is such a one, and no wish of the application.</summary>
     public bool IsOfDelivery(object token) => _kinds.GetValueOrDefault(token.GetType()) == HandshakeKind.Delivered;

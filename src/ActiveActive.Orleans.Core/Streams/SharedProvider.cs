@@ -20,7 +20,7 @@ internal sealed class SharedProvider
     {
         (Name, HasHub, _services, _filter) = (name, hasHub, services, services.GetKeyedService<IStreamFilter>(name));
         _serializer = (IMemoryMessageBodySerializer)ActivatorUtilities.GetServiceOrCreateInstance(services, serializer);
-        _batches = services.GetRequiredService<OrleansStreams>().BatchesOf(serializer, _serializer);
+        _batches = OrleansStreams.BatchesOf(serializer, _serializer);
         NameHubAsync = hasHub ? services.GetRequiredService<IHubStreams>().NamerOf(name, services) : null;
         Delivery = services.GetOptionsByName<StreamPullingAgentOptions>(name);
         PubSub = services.GetOptionsByName<StreamPubSubOptions>(name).PubSubType;

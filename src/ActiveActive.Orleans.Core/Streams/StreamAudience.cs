@@ -61,7 +61,7 @@ internal sealed class StreamAudience(
             providers.Named(provider.Name) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider.Name,
             "PubSubRendezvousGrain", GrainId.Create(StandInGrains.Rendezvous, stream.ToString()));
         return await (Task<object?>)Read.MakeGenericMethod(StreamInternals.RendezvousState).Invoke(this, [state])! is { } found
-            ? InEachSite(orleans.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
+            ? InEachSite(OrleansStreams.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
             : grains.Options.Import == SharingImport.AnySite && providers.IsDatabase(state.Provider) ? [] : null;
     }
 

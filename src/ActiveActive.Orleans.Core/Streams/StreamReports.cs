@@ -51,7 +51,7 @@ internal sealed partial class StreamReports(
         new SubscriptionDetached(stream.ProviderName, stream, id, silo.SiloAddress),
         new SubscriptionRemoved(stream.ProviderName, stream, id, silo.SiloAddress));
 
-    private void Emit(params ReadOnlySpan<StreamingEvent> events)
+    private static void Emit(params ReadOnlySpan<StreamingEvent> events)
     {
         foreach (var one in events)
             if (StreamInternals.Diagnostics.IsEnabled(one.GetType().Name)) StreamInternals.Diagnostics.Write(one.GetType().Name, one);

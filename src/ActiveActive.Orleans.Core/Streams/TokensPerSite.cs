@@ -53,7 +53,7 @@ internal sealed class TokensPerSite(SharedStreams streams, StrongActivations act
             await context.Invoke();
         }
 
-        if (context.Result is null) tokens[agent] = Orleans.TokenAfter(batch);
+        if (context.Result is null) tokens[agent] = OrleansStreams.TokenAfter(batch);
     }
 
     private bool AnswersWithOthers(IIncomingGrainCallContext context, Tokens tokens, Agent agent) =>

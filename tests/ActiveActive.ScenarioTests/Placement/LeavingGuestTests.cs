@@ -28,7 +28,10 @@ public sealed class LeavingGuestTests
     [InlineData(false)]
     public async Task Stop_OfOneSilo_EndsOnlyItsOwnActivations(bool isHolder)
     {
-        await using var sites = await GuestSites.StartAsync();
+        // Orleans' default directory ends the activations whose entries the stopping silo had.
+#pragma warning disable ORLEANSEXP003
+        await using var sites = await GuestSites.StartAsync(silo => silo.AddDistributedGrainDirectory());
+#pragma warning restore ORLEANSEXP003
         var stopping = isHolder ? sites.Holder : sites.Guest;
         var (staying, leaving) = (sites.Grains.Script<Declared>("stays"), sites.Grains.Script<Declared>("leaves"));
         await sites.ActivateAsync(1 - stopping, staying);
@@ -96,5 +99,34 @@ public sealed class LeavingGuestTests
 
         Assert.IsType<OutcomeUnknownException>(error.GetBaseException());
         Assert.Equal("2", await script.AskAsync(g => g.IncrementAsync()));
+    }
+
+    [Fact]
+    public async Task Stop_OfASiloThatHasPassedACallOn_WaitsForItsAnswer()
+    {
+        var (asked, begun, counted) = (new Signal(), new Signal(), new Signal());
+        await using var sites = await GuestSites.StartAsync(silo => silo.AddIncomingFault(async call =>
+        {
+            var isCount = call.MethodName == nameof(IDeploymentService.CountCallsAsync);
+            if (isCount && asked.TrySetResult()) await begun.WaitAsync();
+            await call.Invoke();
+            if (isCount && call.Result is > 0) counted.TrySetResult();
+        }));
+        var (script, stale) = (sites.Get<IGrainFactory>(sites.Holder).Script<Declared>("x"), sites.AddressOf(sites.Guest));
+        var stop = sites.Sites.A.StopSiloAsync(sites.Guest, TestContext.Current.CancellationToken);
+        await asked.WaitAsync();
+        foreach (var cache in SiloInternals.AddressCaches(sites.Sites.A.Services)
+            .Cast<Orleans.Runtime.GrainDirectory.IGrainDirectoryCache>())
+            cache.AddOrUpdate(new() { GrainId = script.Grain.GetGrainId(), SiloAddress = stale }, 0);
+
+        var answer = await script.AskAsync(async g =>
+        {
+            begun.SetResult();
+            await Task.WhenAny(counted.WaitAsync(), stop);
+            return $"{await g.IncrementAsync()} {stop.IsCompleted}";
+        });
+
+        Assert.Equal("1 False", answer);
+        await stop;
     }
 }

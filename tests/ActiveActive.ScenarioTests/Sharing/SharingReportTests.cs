@@ -127,7 +127,7 @@ public sealed class SharingReportTests
     private sealed record Collecting([FromKeyedServices("page")] IPersistentState<Page> Page);
 
     [PreferLocalPlacement]
-    private sealed class Placed;
+    private sealed record Placed([StrongState("sheet")] IStrongState<Habits.Sheet> Sheet);
 
     private sealed class Sweeper : Orleans.Services.IGrainService;
 }

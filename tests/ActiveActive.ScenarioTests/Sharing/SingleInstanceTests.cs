@@ -68,7 +68,7 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
         {
             Assert.True(activation.IsReady);
             sites.A.Clock.Advance(engine.Options.Timings.Duration * 2);
-            Assert.True(activation.Lease!.Held.IsServing);
+            Assert.True(activation.Lease!.HeldHere!.IsServing);
             Assert.False(activation.IsReady);
             Assert.Throws<ArbiterUnreachableException>(() => grain.GetFencingToken());
             ticking = filter.Invoke((IIncomingGrainCallContext)late);

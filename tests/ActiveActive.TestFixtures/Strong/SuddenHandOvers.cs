@@ -1,6 +1,6 @@
 using ActiveActive.Arbitration;
 
-namespace ActiveActive.Tests;
+namespace ActiveActive.Tests.Strong;
 
 internal static class SuddenHandOvers
 {

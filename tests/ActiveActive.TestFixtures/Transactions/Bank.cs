@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Testing;
+using ActiveActive.Tests.Strong;
 using ActiveActive.Transactions;
 using Orleans.Configuration;
 

@@ -9,10 +9,8 @@ public sealed partial class OrleansInternalsTests
     private static readonly string[] OtherReflection =
     [
         "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "ObjectGraphs",
-        "OrleansAttributes",
-        "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "SiteProviders", "StateCollections", "StateContract",
-        "StateObject",
-        "StreamSubscribers", "VisibleLogs",
+        "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "SiteProviders", "StateCollections",
+        "StateContract", "StateObject", "StreamSubscribers", "VisibleLogs",
     ];
 
     [Fact]

@@ -17,7 +17,7 @@ namespace ActiveActive.Arbitration;
 /// calls this way: it may be its site's last, which has nowhere to place a relay.
 /// </summary>
 internal sealed class DirectCalls(
-    StrongStateRuntime runtime, SiteLinkCalls link,  IGrainContextAccessor caller,
+    StrongStateRuntime runtime, SiteLinkCalls link, IGrainContextAccessor caller,
     GrainPropertiesResolver types, OneWayCalls oneWay)
 {
     private readonly ConcurrentDictionary<GrainType, bool> _areStrong = new();
@@ -49,7 +49,6 @@ internal sealed class DirectCalls(
         if (StrongGroups.IsNotForwarded(grain.GrainId)
             || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
             || owner.Site == runtime.Engine.Site) return null;
-
 
         // The request's own filter joins the call to its transaction.
         var call = new OutgoingCall(grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [own] : [], SendAsync);

@@ -1,10 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Orleans.Runtime.GrainDirectory;
 using Orleans.Services;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>What silos of one site ask of each other while they have different classes.</summary>
+/// <summary>What silos of one site ask of each other during a deploy.</summary>
 [Alias("aa.IDeploymentService")]
 internal interface IDeploymentService : IGrainService
 {
@@ -17,6 +18,14 @@ internal interface IDeploymentService : IGrainService
     /// </summary>
     [Alias("Call"), ResponseTimeout("01:00:00")]
     Task<byte[]> CallAsync(SiteId from, [Immutable] byte[] payload, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// When a silo has stopped, Orleans fails the calls that were sent to it, even if they run elsewhere by then. So it waits for them.
+    /// </summary>
+    /// <param name="stopping">A silo that has no grains left.</param>
+    /// <param name="forgets">Whether to drop the cached addresses that would send it more.</param>
+    [Alias("CountCalls")]
+    Task<int> CountCallsAsync(SiloAddress stopping, bool forgets);
 }
 
 internal sealed class DeploymentService(GrainId id, Silo silo, ILoggerFactory loggers, IServiceProvider services)
@@ -28,4 +37,12 @@ internal sealed class DeploymentService(GrainId id, Silo silo, ILoggerFactory lo
     public Task<byte[]> CallAsync(SiteId from, byte[] payload, CancellationToken cancellationToken) =>
         Task.Run(() =>
             services.GetRequiredService<StrongCallHandler>().AnswerAsync(new(from, "", payload), cancellationToken), cancellationToken);
+
+    public Task<int> CountCallsAsync(SiloAddress stopping, bool forgets) => Task.Run(() =>
+    {
+        foreach (var cache in forgets ? SiloInternals.AddressCaches(services).Cast<IGrainDirectoryCache>() : [])
+            foreach (var (address, _) in cache.KeyValues)
+                if (stopping.Equals(address.SiloAddress)) cache.Remove(address);
+        return SiloInternals.CountCalls(services, stopping);
+    });
 }

@@ -63,6 +63,8 @@ internal sealed partial class GracefulStop(
     public async Task EndAsync(CancellationToken cancellationToken)
     {
         await WaitAsync(() => OneWay.Count + engine.Pacer.Waiting, engine.Options.ServingWait, cancellationToken).ConfigureAwait(false);
+        if (HasBegun) await Task.WhenAll(services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos()
+            .Select(silo => OutlastCallsAsync(silo, cancellationToken))).ConfigureAwait(false);
         _isOver = true;
         if (HasBegun) Unfinished?.Add("one-way calls that were not passed on", OneWay.Count);
     }
@@ -112,6 +114,24 @@ internal sealed partial class GracefulStop(
             () => engine.Stores.IsConnected(far) ? FarLag(engine.Held.Values) : 0, patience < Patience ? patience : Patience,
             cancellationToken).ConfigureAwait(false);
         lock (engine.Gate) return [.. engine.Held.Values];
+    }
+
+    /// <summary>See <see cref="IDeploymentService.CountCallsAsync"/>. A silo that does not answer is not waited for.</summary>
+    private async Task OutlastCallsAsync(SiloAddress caller, CancellationToken cancellationToken)
+    {
+        var (silos, until) = (services.GetRequiredService<SiloServices<IDeploymentService>>(), engine.Now + Patience);
+
+        // A call that was being placed during one look is counted in the next.
+        for (var (quiet, forgets) = (0, true); quiet < 2 && engine.Now < until; forgets = quiet > 0)
+        {
+            var calls = silos.At(caller).CountCallsAsync(silos.Self, forgets);
+            calls.Ignore();
+            await ((Task)calls).WaitAsync(engine.Options.HandOverTimeout, engine.Clock, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!calls.IsCompletedSuccessfully || cancellationToken.IsCancellationRequested) return;
+            quiet = await calls.ConfigureAwait(false) == 0 ? quiet + 1 : 0;
+            await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);
+        }
     }
 
     private long FarLag(IEnumerable<HeldGroup> holds)

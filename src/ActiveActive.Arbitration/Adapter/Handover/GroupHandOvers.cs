@@ -6,8 +6,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Planned handovers of this silo's groups. Its residents deactivate first, and all its grains if it leaves the site, while they can still
-/// write: running calls and transactions
-/// end, and <c>OnDeactivateAsync</c> runs. Calls that come meanwhile wait for the new owner. Thread-safe.
+/// write: running calls and transactions end, and <c>OnDeactivateAsync</c> runs. Calls wait for the new owner. Thread-safe.
 /// </summary>
 internal sealed partial class GroupHandOvers(
     OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, IReadOnlyList<GroupActivations> placed, ILogger logger)

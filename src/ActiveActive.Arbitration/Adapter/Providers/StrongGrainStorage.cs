@@ -142,7 +142,8 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         {
             services.GetRequiredService<ProviderClaims>().Claim(grain, state, provider);
             var group = Runtime.GroupOf(grain);
-            return Groups[group.Value] ??= GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), group, Runtime.Groups);
+            var grains = services.GetRequiredService<IGrainFactory>();
+            return Groups[group.Value] ?? (Groups[group.Value] = GroupRecordsGrain.Of(grains, group, Runtime.Groups));
         }
 
         if (!own.Providers.TryAdd(state, provider) && own.Providers[state] != provider)

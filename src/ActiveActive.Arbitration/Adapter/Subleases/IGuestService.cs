@@ -40,7 +40,7 @@ internal sealed class GuestService(GrainId id, Silo silo, ILoggerFactory loggers
         using var passing = runtime.Stop.Pass();
         try
         {
-            return (await runtime.Guests.RunAsync(request).ConfigureAwait(false), null);
+            return (await runtime.Guests.RunAsync(request), null);
         }
         catch (InconsistentStateException stale)
         {
