@@ -20,4 +20,7 @@ internal interface IRefusalLog
 
     /// <summary>Keeps it if it is about a limit or about stored data. Thread-safe.</summary>
     void Add(GrainId grain, ActiveActiveException refusal);
+
+    /// <summary>The same for what has failed a call, unless it has been told.</summary>
+    void OnEscaped(GrainId grain, Exception error);
 }

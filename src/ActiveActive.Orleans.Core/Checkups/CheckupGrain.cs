@@ -24,9 +24,7 @@ internal sealed class SiteCheckup(
     public static void AddTo(ISiloBuilder silo)
     {
         Checkup.AddTo(silo.Services);
-        silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<RefusalLog>()
-            .AddSingleton<IRefusalLog>(services => services.GetRequiredService<RefusalLog>())
-            .AddSingleton<IIncomingGrainCallFilter>(services => services.GetRequiredService<RefusalLog>())
+        silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<IRefusalLog, RefusalLog>()
             .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>()
             .AddSingleton<IConcernSource, SharingConcerns>();
         silo.AddGrainService<CheckupService>();

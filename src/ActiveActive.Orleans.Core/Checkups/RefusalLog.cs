@@ -6,8 +6,8 @@ using ActiveActive.Replication;
 namespace ActiveActive.Silo;
 
 /// <summary>Tells the silo's checkup of grains that meet a limit, or whose stored data cannot be used.</summary>
-/// <remarks>States tell it of their refusals; as a call filter it sees the rest, also in timers and reads.</remarks>
-internal sealed class RefusalLog(Checkup checkup) : IRefusalLog, IIncomingGrainCallFilter
+/// <remarks>States tell it of their refusals; it hears of the rest when a call, a read or a timer fails.</remarks>
+internal sealed class RefusalLog(Checkup checkup) : IRefusalLog
 {
     private static readonly EventWatch TooLarge = Refusals(
         "StateTooLarge", "as too large", "split the state over several grains, publish less, or raise the limit that is named");
@@ -41,10 +41,12 @@ internal sealed class RefusalLog(Checkup checkup) : IRefusalLog, IIncomingGrainC
     }
 
     /// <inheritdoc/>
-    public Task Invoke(IIncomingGrainCallContext context)
+    public void OnEscaped(GrainId grain, Exception error)
     {
-        var call = context.Invoke();
-        return call.IsCompletedSuccessfully ? call : WatchAsync(call, context.TargetId);
+        // Orleans wraps what aborts a transaction.
+        var refusal = error;
+        while (refusal is not null && WatchOf(refusal) is null) refusal = refusal.InnerException;
+        if (refusal is ActiveActiveException known && !_seen.TryGetValue(known, out _)) Add(grain, known);
     }
 
     private static EventWatch Refusals(string kind, string why, string remedy) =>
@@ -60,20 +62,4 @@ internal sealed class RefusalLog(Checkup checkup) : IRefusalLog, IIncomingGrainC
         RemoteAcknowledgementException => RemoteAck,
         _ => null,
     };
-
-    private async Task WatchAsync(Task call, GrainId grain)
-    {
-        try
-        {
-            await call;
-        }
-        catch (Exception error)
-        {
-            // Orleans wraps what aborts a transaction.
-            var refusal = error;
-            while (refusal is not null && WatchOf(refusal) is null) refusal = refusal.InnerException;
-            if (refusal is ActiveActiveException known && !_seen.TryGetValue(known, out _)) Add(grain, known);
-            throw;
-        }
-    }
 }

@@ -1,3 +1,4 @@
+using ActiveActive.Operations;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Serialization;
@@ -17,6 +18,9 @@ internal sealed class ApplicationBoundary(IServiceProvider services) : IIncoming
 
     private IIncomingGrainCallFilter[] LaterOurs => field ??= Array.FindAll(Later, OwnCalls.AreSeenBy);
 
+    /// <summary>No filter of its own: each costs a short call several per cent.</summary>
+    private CallWatch Watch => field ??= new(Enter, services.GetService<IRefusalLog>());
+
     private DeepCopier<Response> Responses => field ??= services.GetRequiredService<DeepCopier<Response>>();
 
     /// <summary>Puts our filters before it and the application's after it, each in their order. Safe to call again.</summary>
@@ -31,7 +35,9 @@ internal sealed class ApplicationBoundary(IServiceProvider services) : IIncoming
         foreach (var (place, filter) in places.Zip(filters)) services[place] = filter;
     }
 
-    public Task Invoke(IIncomingGrainCallContext context)
+    public Task Invoke(IIncomingGrainCallContext context) => Watch.RunAsync(context);
+
+    private Task Enter(IIncomingGrainCallContext context)
     {
         HiddenContext.Hide();
         var hasTheirs = Later.Length > LaterOurs.Length || context.Grain is IIncomingGrainCallFilter;

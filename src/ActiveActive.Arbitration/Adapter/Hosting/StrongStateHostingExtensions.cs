@@ -148,8 +148,7 @@ public static class StrongStateHostingExtensions
         OrleansMembers.Verify(typeof(SiloInternals));
         var services = builder.Services.AddSingleton<StrongActivations>().AddSingleton<IConfigureGrainTypeComponents, ActivationBoundary>();
         NotedCalls.MakeReferences(services.AddKeyedSingleton(NotedCalls.Unfiltered, (silo, _) => OrleansRegistrations.CallsWith(silo)));
-        ApplicationBoundary.Arrange(
-            builder.AddIncomingGrainCallFilter<CallOutcomeFilter>().AddIncomingGrainCallFilter<ApplicationBoundary>().Services);
+        ApplicationBoundary.Arrange(builder.AddIncomingGrainCallFilter<ApplicationBoundary>().Services);
         return builder;
     }
 

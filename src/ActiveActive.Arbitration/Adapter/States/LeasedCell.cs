@@ -13,6 +13,7 @@ internal sealed class LeasedCell : IParticipantCell
     private readonly Queue<Write> _writes = [];
     private (Guid Attempt, bool IsCommitted)? _decided;
     private Task _settling = Task.CompletedTask;
+    private bool _isCommitting;
 
     public LeasedCell(string name, RecordAnswer loaded, ActivationLease lease, ParticipantContext participants)
     {
@@ -30,7 +31,7 @@ internal sealed class LeasedCell : IParticipantCell
 
     public int Queued => _writes.Count;
 
-    public bool IsWriting => _writes.Count > 0 || !_settling.IsCompleted;
+    public bool IsWriting => _isCommitting || !_settling.IsCompleted;
 
     public Participant Participant => ParticipantIfAny ??= new(this, _participants, found: null, isBeingWritten: false);
 
@@ -47,9 +48,9 @@ internal sealed class LeasedCell : IParticipantCell
     /// <summary>Commits a state, after those before it.</summary>
     public Task WriteAsync(byte[] state, Envelope envelope)
     {
+        if (!_isCommitting) return CommitAsync(state, envelope, isFirst: true);
         var write = new Write(state, envelope);
         _writes.Enqueue(write);
-        if (_writes.Count == 1) _ = WriteAllAsync();
         return write.Task;
     }
 
@@ -65,11 +66,17 @@ internal sealed class LeasedCell : IParticipantCell
     public async Task StoreAsync(PreparedState prepared)
     {
         var (state, envelope) = Envelope.Open(prepared.After);
-        await SendAsync(new(RecordVerb.Prepare, Name)
+        try
         {
-            Bytes = state, Envelope = envelope, Prepares = (prepared.Attempt, prepared.Coordinator), Decided = _decided,
-        });
-        _decided = (prepared.Attempt, false);
+            await _lease.Records.RunAsync(
+                Replacing(
+                    RecordVerb.Prepare, state, envelope) with { Prepares = (prepared.Attempt, prepared.Coordinator), Decided = _decided });
+            _decided = (prepared.Attempt, false);
+        }
+        catch (InconsistentStateException)
+        {
+            throw GiveUp();
+        }
     }
 
     public Task RewriteAsync() => _settling.IsCompleted ? _settling = SettleAsync() : _settling;
@@ -98,36 +105,47 @@ internal sealed class LeasedCell : IParticipantCell
         }
     }
 
-    private async Task WriteAllAsync()
+    private async Task CommitAsync(byte[] state, Envelope envelope, bool isFirst)
     {
-        while (_writes.TryPeek(out var first))
-        {
-            // Of whole states only the last need be stored.
-            Write[] batch = [.. _writes.TakeWhile(write => write.Envelope.IsEmpty).DefaultIfEmpty(first)];
-            try
-            {
-                var answer = await SendAsync(new(RecordVerb.Write, Name) { Bytes = batch[^1].State, Envelope = first.Envelope });
-                (Record, Receipts) = (answer.Record with { Bytes = batch[^1].State }, new([], answer.Receipts));
-                foreach (var _ in batch) _writes.Dequeue().SetResult();
-            }
-            catch (Exception error)
-            {
-                foreach (var _ in batch) _writes.Dequeue().SetException(error);
-            }
-        }
-    }
-
-    private async Task<RecordAnswer> SendAsync(RecordRequest write)
-    {
+        _isCommitting = true;
         try
         {
-            return await _lease.Records.RunAsync(write with { Replaces = StateRecord.DigestOf(Record.Bytes) });
+            var answer = await _lease.Records.RunAsync(Replacing(RecordVerb.Write, state, envelope));
+            Record = new(answer.Record.Index, state);
+            if (answer.Receipts != Receipts.Receipts) Receipts = new([], answer.Receipts);
         }
         catch (InconsistentStateException)
         {
-            _lease.GiveUp();
-            throw new ConflictException($"the state {Name} was written through a storage provider while its grain was active.");
+            throw GiveUp();
         }
+        finally
+        {
+            if (isFirst) _ = CommitQueuedAsync();
+        }
+    }
+
+    private async Task CommitQueuedAsync()
+    {
+        while (_writes.TryDequeue(out var first))
+        {
+            // Of whole states only the last need be stored.
+            List<Write> batch = [first];
+            while (first.Envelope.IsEmpty && _writes.TryPeek(out var next) && next.Envelope.IsEmpty) batch.Add(_writes.Dequeue());
+            var commit = CommitAsync(batch[^1].State, first.Envelope, isFirst: false);
+            await commit.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            foreach (var write in batch) write.SetFromTask(commit);
+        }
+
+        _isCommitting = false;
+    }
+
+    private RecordRequest Replacing(RecordVerb verb, ReadOnlyMemory<byte> state, Envelope envelope) =>
+        new(verb, Name) { Bytes = state, Envelope = envelope, Replaces = StateRecord.DigestOf(Record.Bytes) };
+
+    private ConflictException GiveUp()
+    {
+        _lease.GiveUp();
+        return new($"the state {Name} was written through a storage provider while its grain was active.");
     }
 
     private sealed class Write(byte[] state, Envelope envelope) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)

@@ -115,7 +115,7 @@ internal sealed class LeasedState<T>(
         try
         {
             var cell = _cell ?? throw Ended();
-            if (cell.Queued > options.MaxQueuedOperations) throw StrongCell.Overfull(cell.Name, options);
+            if (cell.Queued >= options.MaxQueuedOperations) throw StrongCell.Overfull(cell.Name, options);
             await cell.WriteAsync(state, envelope);
         }
         catch (ActiveActiveException error)
