@@ -45,6 +45,10 @@ internal static class OrleansRegistrations
         (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(
             services, OrleansMembers.TypeOf("Core", "Runtime.GrainReferenceRuntime"), filters);
 
+    /// <summary>Where a storage provider may keep its serializer.</summary>
+    public static IEnumerable<FieldInfo> FieldsOf(Type? provider) => provider is null ? []
+        : provider.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Concat(FieldsOf(provider.BaseType));
+
     private static Delegate? FactoryOf(ServiceDescriptor service) =>
         service.IsKeyedService ? service.KeyedImplementationFactory : service.ImplementationFactory;
 

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Configuration;
 using Orleans.EventSourcing;
 using Orleans.Metadata;
 using Orleans.Providers;
+using Orleans.Storage;
 using Orleans.Timers;
 
 namespace ActiveActive.Silo;
@@ -33,6 +34,9 @@ internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipa
         Require(AreOurs(typeof(Orleans.Streams.IQueueAdapterFactory)), "how stream providers are registered");
         Require(AreOurs(typeof(ILogViewAdaptorFactory)), "how log-consistency providers are registered");
         Require(AreOurs(typeof(IOutgoingGrainCallFilter)), "how its tracing filters are registered");
+        Require(
+            OrleansRegistrations.FieldsOf(typeof(MemoryGrainStorage)).Any(one => one.FieldType == typeof(IGrainStorageSerializer)),
+            "where storage providers keep their serializers");
 
         bool AreOurs(Type service) =>
             all.Where(one => one.ServiceType == service).Select(one => one.Registrar()).DefaultIfEmpty()

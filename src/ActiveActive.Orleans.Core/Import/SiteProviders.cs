@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using Orleans.Providers;
@@ -73,11 +72,9 @@ internal sealed class SiteProviders(
     /// <summary>Providers have no common way to tell it, but keep it in a field, or in their options.</summary>
     private static IGrainStorageSerializer? SerializerOf(IGrainStorage? provider)
     {
-        for (var type = provider?.GetType(); type is not null; type = type.BaseType)
-            foreach (var value in type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-                .Select(field => field.GetValue(provider)))
-                if ((value as IGrainStorageSerializer ?? (value as IStorageProviderSerializerOptions)?.GrainStorageSerializer) is { } found)
-                    return StateClassHosting.AsConfigured(found);
+        foreach (var value in OrleansRegistrations.FieldsOf(provider?.GetType()).Select(field => field.GetValue(provider)))
+            if ((value as IGrainStorageSerializer ?? (value as IStorageProviderSerializerOptions)?.GrainStorageSerializer) is { } found)
+                return StateClassHosting.AsConfigured(found);
         return null;
     }
 

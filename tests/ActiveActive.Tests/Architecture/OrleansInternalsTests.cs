@@ -9,7 +9,7 @@ public sealed partial class OrleansInternalsTests
     private static readonly string[] OtherReflection =
     [
         "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "ObjectGraphs",
-        "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "SiteProviders", "StateCollections",
+        "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "StateCollections",
         "StateContract", "StateObject", "StreamSubscribers", "VisibleLogs",
     ];
 
@@ -52,7 +52,7 @@ public sealed partial class OrleansInternalsTests
 
     [GeneratedRegex(
         @"NonPublic|UnsafeAccessor|Assembly\.GetType\(|GetField\(|ImplementationType|\.Target\??\.GetType|Method\.DeclaringType\?"
-        + @"|Interface(Name|Type\(\)\.Name) (==|!=|is) ""|OrleansMembers(?!\.(Verify|Changed))")]
+        + @"|Interface(Name|Type\(\)\.Name) (==|!=|is) ""|OrleansMembers\b(?!\.(Verify|Changed))")]
     private static partial Regex WayIn();
 
     /// <summary>The constructors of the application's grains, and members that the compiler knows.</summary>

@@ -12,13 +12,14 @@ public sealed class ForwardedCallFormatTests
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var calls = services.GetRequiredService<Serializer<ForwardedCall>>();
         var call = new ForwardedCall(
-            GrainId.Create("voter", "7"), GrainInterfaceType.Create("IVoter"), "request", new() { ["user"] = 3 }, CallTarget.Observer);
+            GrainId.Create("voter", "7"), GrainInterfaceType.Create("IVoter"), "request", new() { ["user"] = 3 }, CallTarget.Observer, 2);
 
-        Capture.Holds("forwarded-call", 2, calls.SerializeToArray(call), bytes => Meaning(calls.Deserialize(bytes)!), Meaning(call));
+        Capture.Holds("forwarded-call", 3, calls.SerializeToArray(call), bytes => Meaning(calls.Deserialize(bytes)!), Meaning(call));
 
-        // Version 1 has no field for it.
+        // Earlier versions have no fields for these.
         Assert.Equal(
-            [CallTarget.Unstated, CallTarget.Observer], Capture.SamplesOf("forwarded-call").Select(b => calls.Deserialize(b)!.Kind));
+            [(CallTarget.Unstated, null), (CallTarget.Observer, null), (CallTarget.Observer, 2)],
+            Capture.SamplesOf("forwarded-call").Select(b => calls.Deserialize(b)!).Select(read => (read.Kind, (int?)read.Version)));
     }
 
     private static string Meaning(ForwardedCall call) => $"{call.Target} {call.Interface} {call.Request} {call.Context.Single()}";
