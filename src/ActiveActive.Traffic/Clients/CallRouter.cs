@@ -148,8 +148,18 @@ internal sealed class CallRouter(
         if (pin < 0 && reference is IAsyncEnumerableGrainExtension) pin = _enumerations.SiteOf(reference);
         if (pin >= 0 && reference is IAsyncEnumerableGrainExtension) return snapshot.Table.Candidates(pin, -1, -1, reference.GrainId);
         var candidates = snapshot.Choose(pin, _owners.SiteOf(group), reference.GrainId, isWrite, wish, out var rule, session);
-        return candidates.Length > 0 ? candidates : throw new WritesForbiddenException(rule!.Rule.Name);
+        if (candidates.Length == 0) throw new WritesForbiddenException(rule!.Rule.Name);
+        return group != OwnerDirectory.NoGroup && IsBehind(candidates[0].Index, reference)
+            ? UpdatedAmong(candidates, reference) : candidates;
     }
+
+    private bool IsBehind(int site, GrainReference reference) => site >= 0 && _clusters[site].Current?.Release.Takes(reference) == false;
+
+    /// <summary>An owner without the class or version could not even read the call. A site that has them gets the group (S30).</summary>
+    private RouteCandidate[] UpdatedAmong(RouteCandidate[] candidates, GrainReference reference) =>
+        Array.FindAll(candidates, one => state.Snapshot.Sites[one.Index].Health != SiteHealth.Down
+            && _clusters[one.Index].Current?.Release.Takes(reference) == true) is [_, ..] updated
+            ? updated : candidates;
 
     /// <summary>Which site a call would go to.</summary>
     public RouteExplanation Explain(GrainId grain, bool isWrite, in RouteWish wish)
@@ -184,7 +194,8 @@ internal sealed class CallRouter(
     {
         var cluster = attempt.Connected!.Owner;
         cluster.Answered();
-        _owners.Answered(group, attempt.Candidate.Index);
+        if (_owners.SiteOf(group) is var owner && owner != attempt.Candidate.Index && !IsBehind(owner, reference))
+            _owners.Answered(group, attempt.Candidate.Index);
         var reason = attempt.Candidate.Reason;
         // It was sent there for another reason, and answered because the site owns the state.
         if (group != OwnerDirectory.NoGroup && reason is (RouteReason.Home or RouteReason.Policy or RouteReason.Preferred))

@@ -251,7 +251,10 @@ internal sealed class OpenConnections(TimeProvider time)
 /// <param name="Runtime">What the client's own references call.</param>
 /// <param name="Gateways">Its connections.</param>
 internal sealed record ConnectedCluster(
-    ClusterConnection Owner, IClusterClient Client, IGrainReferenceRuntime Runtime, GatewayConnections Gateways);
+    ClusterConnection Owner, IClusterClient Client, IGrainReferenceRuntime Runtime, GatewayConnections Gateways)
+{
+    public SiteRelease Release { get; } = new(Client.ServiceProvider.GetRequiredService<IClusterManifestProvider>());
+}
 
 /// <summary>
 /// Counts the connections of one Orleans client to its cluster's gateways: the evidence by which a failed attempt can be known not to have

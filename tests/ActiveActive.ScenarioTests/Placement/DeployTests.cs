@@ -4,9 +4,12 @@ using ActiveActive.Conformance;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Outbox;
 using ActiveActive.Tests.Sharing;
+using ActiveActive.Traffic;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Metadata;
+using Orleans.Runtime.Placement;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 
@@ -49,20 +52,70 @@ public sealed class DeployTests
     }
 
     [Fact]
-    public async Task Call_ThatNoSiloCanRun_IsRefusedByName()
+    public async Task NewVersion_FromAFrontEndAtHomeInTheOldSite_IsServedInTheOther()
     {
-        await using var sites = await ScriptedSites.StartSharedAsync();
-        var call = new Addressee(GrainId.Create("test.Declared", "x"), GrainInterfaceType.Create("IUnknown"), Version: 3);
-        var bytes = sites.B.Services.GetRequiredService<Orleans.Serialization.Serializer<ForwardedCall>>()
-            .SerializeToArray(new(call.Grain, call.Interface, new Page(), [], CallTarget.SingleInstance, call.Version));
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => Release.AddTo(silo, "b-1", lacksClasses: false));
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddMultiClusterClient(options =>
+        {
+            (options.HomeSite, options.BusyLimit, options.Health.ProbeTimeout) = (sites.A.Id, 1, TimeSpan.FromMinutes(1));
+            (options.AttemptTimeout, options.CallTimeout) = (TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(2));
+            foreach (var site in new[] { sites.A, sites.B })
+                options.AddCluster(site.Id, client =>
+                {
+                    var silo = site.Services.GetRequiredService<ILocalSiloDetails>();
+                    client.Configure<ClusterOptions>(o => o.ClusterId = silo.ClusterId).UseStaticClustering(silo.GatewayAddress.Endpoint)
+                        .Services.AddSingleton<IGrainInterfacePropertiesProvider>(new Release(2));
+                });
+        });
+        using var host = builder.Build();
+        await host.StartAsync(TestContext.Current.CancellationToken);
+        var front = host.Services.GetRequiredService<IMultiClusterClient>();
+        await Task.WhenAll(front.WaitForSiteAsync(sites.A.Id, LastResort.Limit), front.WaitForSiteAsync(sites.B.Id, LastResort.Limit));
 
-        // As a request of a type that this release does not have.
-        "test.sharing.Gone"u8.CopyTo(bytes.AsSpan(bytes.AsSpan().IndexOf("test.sharing.Page"u8)));
-        var answer = await sites.B.Services.GetRequiredService<SiteLinkCalls>().SendOneWayAsync(sites.A.Id, bytes);
+        Assert.Equal("b-1", await front.Script<Declared>("x").ReadAsync(SiloOf));
+        await host.StopAsync(TestContext.Current.CancellationToken);
+    }
 
-        Assert.StartsWith(
-            "site a does not have grain class 'test.Declared' for version 3 of IUnknown",
-            Assert.IsType<OwnerUnreachableException>(answer.Exception).Message, StringComparison.Ordinal);
+    [Theory]
+    [InlineData(3, "site a does not have grain class 'test.Declared' for version 3 of")]
+    [InlineData(0, "If its method or a type is new, raise the [Version] of")]
+    public async Task Call_OfAMethodThatNoSiloKnows_IsRefusedByName(ushort version, string expected)
+    {
+        byte[] bytes = [];
+        SiteLinkCalls link = null!;
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddOutgoingGrainCallFilter(call =>
+        {
+            if (call.Grain is IScripted) bytes = link.Encode(new(call.TargetId, call.InterfaceType, version), call.Request);
+            return call.Invoke();
+        }));
+        link = sites.B.Services.GetRequiredService<SiteLinkCalls>();
+        await sites.B.Grains.Script<Declared>("x").ReadAsync(SiloOf);
+
+        // The name of a request's type has several parts, and Orleans throws if it does not know them together.
+        "\"new\""u8.CopyTo(bytes.AsSpan(bytes.AsSpan().IndexOf("\"inv\""u8)));
+        var answer = await link.SendOneWayAsync(sites.A.Id, bytes);
+
+        var refusal = Assert.IsAssignableFrom<ActiveActiveException>(answer.Exception);
+        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(CallOutcome.NotApplied, refusal.Outcome);
+    }
+
+    [Fact]
+    public async Task Tick_ThatOrleansCannotPlace_Waits()
+    {
+        var (director, heard) = (new Reluctant(), new ConcurrentQueue<string>());
+        await using var sites = await ScriptedSites.StartSharedAsync(silo =>
+        {
+            silo.AddPlacementDirector<RandomPlacement>(_ => director).Services.AddSingleton<PlacementStrategy, RandomPlacement>();
+            silo.AddOutgoingGrainCallFilter(director).Services.AddSingleton(heard);
+        });
+
+        await sites.A.Services.GetRequiredService<OrleansReminders>()
+            .SetAsync(new(Newcomer.Type, IdSpan.Create("x")), "tick", TimeSpan.Zero, TimeSpan.FromDays(1));
+
+        await Until.TrueAsync("the tick to come again", () => !heard.IsEmpty);
+        Assert.True(director.HasFailedACall);
     }
 
     [Fact]
@@ -99,6 +152,29 @@ public sealed class DeployTests
 
     private static Task UntilKnownAsync(IServiceProvider silo) =>
         Until.TrueAsync("the new classes to be known", () => silo.GetRequiredService<DeployedClasses>().Find(Newcomer.Type) is not null);
+
+    /// <summary>Finds no silo for the first call to a <see cref="Newcomer"/>.</summary>
+    private sealed class Reluctant : IPlacementDirector, IOutgoingGrainCallFilter
+    {
+        public bool HasFailedACall { get; private set; }
+
+        public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context) =>
+            HasFailedACall || target.GrainIdentity.Type != Newcomer.Type
+                ? Task.FromResult(context.LocalSilo) : throw new OrleansException("No active nodes are compatible");
+
+        public async Task Invoke(IOutgoingGrainCallContext context)
+        {
+            try
+            {
+                await context.Invoke();
+            }
+            catch (Exception) when (context.TargetId.Type == Newcomer.Type)
+            {
+                HasFailedACall = true;
+                throw;
+            }
+        }
+    }
 
     /// <summary>Makes the silos of one process differ as two builds would.</summary>
     private sealed class Release(int version) : IGrainInterfacePropertiesProvider

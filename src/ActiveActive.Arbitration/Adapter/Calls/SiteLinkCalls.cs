@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.Options;
 using Orleans;
@@ -14,8 +15,8 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <remarks>The timeout is the same as within a cluster. If the site falls silent, the link notices and ends its calls.</remarks>
 internal sealed class SiteLinkCalls(
-    Serializer<ForwardedCall> calls, Serializer<Response> responses, IOptions<SiloMessagingOptions> messaging, LinkQueue queue,
-    ISiteLink? link = null)
+    Serializer<ForwardedCall> calls, Serializer<Addressee> addressees, Serializer<Response> responses,
+    IOptions<SiloMessagingOptions> messaging, LinkQueue queue, ISiteLink? link = null)
 {
     /// <summary>The site link's maximum deadline.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
@@ -37,8 +38,22 @@ internal sealed class SiteLinkCalls(
     public byte[] Encode(Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
     {
         var context = RequestContext.Entries.ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal);
-        return calls.SerializeToArray(new ForwardedCall(target.Grain, target.Interface, request, context, kind, target.Version));
+        var call = calls.SerializeToArray(new ForwardedCall(target.Grain, target.Interface, request, context, kind, target.Version));
+        if (kind != CallTarget.SingleInstance) return call;
+        byte[] payload = [.. call, .. addressees.SerializeToArray(target), 0, 0, 0, 0];
+        BinaryPrimitives.WriteInt32LittleEndian(payload.AsSpan(^sizeof(int)), call.Length);
+        return payload;
     }
+
+    /// <summary>
+    /// Whom an encoded call is for. That follows the call once more, and then its offset: Orleans cannot skip a request of an unknown type.
+    /// </summary>
+    /// <returns>Null if the call ends with Orleans' own tag, which makes the offset negative.</returns>
+    public Addressee? FindAddressee(in SiteLinkRequest sent) =>
+        sent.Payload.Length > sizeof(int) && BinaryPrimitives.ReadInt32LittleEndian(sent.Payload.Span[^sizeof(int)..]) is > 0 and var offset
+        && offset < sent.Payload.Length
+            ? addressees.Read(new(sent.From, sent.FromName, sent.Payload[offset..]), "call")
+            : null;
 
     private async ValueTask<Response> SendAsync(SiteId site, byte[] payload, TimeSpan limit, CancellationToken cancellationToken)
     {
@@ -91,11 +106,6 @@ internal sealed record ForwardedCall(
 {
     public Addressee Addressee => new(Target, Interface, Version);
 }
-
-/// <summary>The part of a <see cref="ForwardedCall"/> that a silo can read without the application's types.</summary>
-[GenerateSerializer, Immutable, Alias("aa.ForwardedHead")]
-internal sealed record ForwardedHead(
-    [property: Id(0)] GrainId Target, [property: Id(1)] GrainInterfaceType Interface, [property: Id(5)] ushort? Version);
 
 /// <summary>Why a call goes to another site.</summary>
 [GenerateSerializer, Alias("aa.CallTarget")]

@@ -51,12 +51,14 @@ internal sealed partial class StrongCallHandler(
         {
             using (ObserverIds.ReadFrom(request.From)) call = calls.Read(request, "call");
         }
-        catch (InvalidRequestException)
+        catch (InvalidRequestException error)
         {
-            if (services.GetRequiredService<Serializer<ForwardedHead>>().Read(request, "call") is not { Version: not null } head) throw;
-            var unread = new Addressee(head.Target, head.Interface, head.Version);
-            if (Classes.RunsHere(unread)) throw;
-            return await PassOnAsync(request, unread, invokable: null, cancellationToken);
+            if (services.GetRequiredService<SiteLinkCalls>().FindAddressee(request) is not { } unread) throw;
+            return Classes.RunsHere(unread)
+                ? Encode(Response.FromException(new InvalidRequestException(
+                    "payload", $"site {Runtime.Site} cannot read the call to {unread}. If its method or a type is new, raise the "
+                    + $"[Version] of {unread.Interface}, or deploy it there first. {error.Message}")))
+                : await PassOnAsync(request, unread, invokable: null, cancellationToken);
         }
 
         if (call?.Request is not IInvokable invokable) throw new InvalidRequestException("payload", "the request is not a grain call.");

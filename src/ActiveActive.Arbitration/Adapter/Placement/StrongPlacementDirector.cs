@@ -20,6 +20,20 @@ internal sealed class StrongPlacementDirector(
 
     public async Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
     {
+        try
+        {
+            return await ChooseAsync(target, context);
+        }
+        catch (OrleansException error) when (
+            services.GetRequiredService<MissingClasses>().IsDelivery(new(target.GrainIdentity, target.InterfaceType)))
+        {
+            // Its sender would take Orleans' error for the grain's own, and skip the tick or event.
+            throw new OwnerUnreachableException($"no silo of site {runtime.Site} can run {target.GrainIdentity} now: {error.Message}");
+        }
+    }
+
+    private async ValueTask<SiloAddress> ChooseAsync(PlacementTarget target, IPlacementContext context)
+    {
         var grain = target.GrainIdentity;
         var location = await runtime.Engine.Locator.LocateAsync(runtime.GroupOf(grain));
         var type = classes.Find(grain.Type) is { } found && found.IsPlaced() ? found : null;
