@@ -73,12 +73,12 @@ public sealed class DeployTests
         var front = host.Services.GetRequiredService<IMultiClusterClient>();
         await Task.WhenAll(front.WaitForSiteAsync(sites.A.Id, LastResort.Limit), front.WaitForSiteAsync(sites.B.Id, LastResort.Limit));
 
-        Assert.Equal("b-1", await front.Script<Declared>("x").ReadAsync(SiloOf));
+        Assert.Equal("b-1", await front.Script<MovedIn>("x").ReadAsync(SiloOf));
         await host.StopAsync(TestContext.Current.CancellationToken);
     }
 
     [Theory]
-    [InlineData(3, "site a does not have grain class 'test.Declared' for version 3 of")]
+    [InlineData(3, "site a does not have grain class 'test.MovedIn' for version 3 of")]
     [InlineData(0, "If its method or a type is new, raise the [Version] of")]
     public async Task Call_OfAMethodThatNoSiloKnows_IsRefusedByName(ushort version, string expected)
     {
@@ -90,7 +90,7 @@ public sealed class DeployTests
             return call.Invoke();
         }));
         link = sites.B.Services.GetRequiredService<SiteLinkCalls>();
-        await sites.B.Grains.Script<Declared>("x").ReadAsync(SiloOf);
+        await sites.B.Grains.Script<MovedIn>("x").ReadAsync(SiloOf);
 
         // The name of a request's type has several parts, and Orleans throws if it does not know them together.
         "\"new\""u8.CopyTo(bytes.AsSpan(bytes.AsSpan().IndexOf("\"inv\""u8)));

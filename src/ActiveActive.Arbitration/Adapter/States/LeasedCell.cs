@@ -70,7 +70,8 @@ internal sealed class LeasedCell : IParticipantCell
         {
             await _lease.Records.RunAsync(
                 Replacing(
-                    RecordVerb.Prepare, state, envelope) with { Prepares = (prepared.Attempt, prepared.Coordinator), Decided = _decided });
+                    RecordVerb.Prepare, state, envelope) with
+                { Prepares = (prepared.Attempt, prepared.Coordinator), Decided = _decided });
             _decided = (prepared.Attempt, false);
         }
         catch (InconsistentStateException)
