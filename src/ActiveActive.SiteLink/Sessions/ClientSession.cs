@@ -241,7 +241,9 @@ internal sealed class ClientSession : IAsyncDisposable
         RemoteName = headers.GetValue(LinkMethods.NameHeader) ?? "";
         if (int.TryParse(headers.GetValue(LinkMethods.MaxPayloadHeader), out var theirs) && theirs > 0)
             _maxPayload = Math.Min(_maxPayload, theirs);
-        Tick();
+
+        // A refusal names no silo. A ping would fail, and could end the session before the reader has the reason.
+        if (headers.Get(LinkMethods.NameHeader) is not null) Tick();
         await _firstPong.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         _running = Task.WhenAll(_running, KeepAliveAsync());
     }

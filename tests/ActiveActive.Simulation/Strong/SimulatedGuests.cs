@@ -1,6 +1,5 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
-using ActiveActive.Simulation.Outcomes;
 
 namespace ActiveActive.Simulation.Strong;
 

@@ -65,6 +65,10 @@ internal static class FarFixture
         var sites = await TestSites.StartAsync(["a", "b", "c:far"], configure, options, Stop);
         await sites["a"].InSyncAsync("ab");
         await sites.FollowedAsync();
+
+        // A new site gets onto a silo's list with the first listing after their link is up, and has no subscribers before.
+        foreach (var near in new[] { sites["a"], sites["b"] })
+            await Until.TrueAsync("the city to list site c", () => near.Services.GetRequiredService<ISiteList>().Includes(sites["c"].Id));
         return sites;
     }
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using ActiveActive.Arbitration;
-using ActiveActive.Tests.LocalBroker;
 
 namespace ActiveActive.Tests.Architecture;
 

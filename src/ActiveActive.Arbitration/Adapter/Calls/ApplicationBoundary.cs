@@ -1,4 +1,3 @@
-using ActiveActive.Operations;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Serialization;

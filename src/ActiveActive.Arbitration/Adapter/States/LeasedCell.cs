@@ -68,10 +68,8 @@ internal sealed class LeasedCell : IParticipantCell
         var (state, envelope) = Envelope.Open(prepared.After);
         try
         {
-            await _lease.Records.RunAsync(
-                Replacing(
-                    RecordVerb.Prepare, state, envelope) with
-                { Prepares = (prepared.Attempt, prepared.Coordinator), Decided = _decided });
+            var request = Replacing(RecordVerb.Prepare, state, envelope);
+            await _lease.Records.RunAsync(request with { Prepares = (prepared.Attempt, prepared.Coordinator), Decided = _decided });
             _decided = (prepared.Attempt, false);
         }
         catch (InconsistentStateException)

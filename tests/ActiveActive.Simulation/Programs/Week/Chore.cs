@@ -1,4 +1,3 @@
-using ActiveActive.Crdts;
 using ActiveActive.Simulation.Judging;
 
 namespace ActiveActive.Simulation.Programs;
