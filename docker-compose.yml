@@ -7,7 +7,7 @@
 # The hub is chosen by COMPOSE_PROFILES in .env: kafka, or eventhubs-emulator for the Event Hubs emulator instead.
 # Published on the host: gateways, consoles, dashboards and name servers; and, on loopback only, Prometheus, Alertmanager, Grafana and traces, which have no authentication.
 #
-# In production, each site has its own host and the witness a third: see docs/deployment.md. Requires Docker Compose 2.24 or later.
+# In production, each site has its own host and the witness a third: see docs/run/deployment.md. Requires Docker Compose 2.24 or later.
 include:
   - deploy/secrets.yml
   - deploy/site-a.yml

@@ -10,7 +10,7 @@ services:
 
   rotate:
     extends: { file: services.yml, service: operator }
-    entrypoint: ["sh", "-c", "echo 'Without SECURITY=tls the keys come from .env: see docs/deployment.md.'; exit 2"]
+    entrypoint: ["sh", "-c", "echo 'Without SECURITY=tls the keys come from .env: see docs/run/deployment.md.'; exit 2"]
 
   gateway:
     extends: { file: services.yml, service: gateway }

@@ -147,7 +147,7 @@ services:
     environment:
       ACCEPT_EULA: ${EVENTHUBS_EMULATOR_ACCEPT_EULA:-N}
 
-  # Resolves the shop's name by querying its site's gateway (docs/traffic.md).
+  # Resolves the shop's name by querying its site's gateway (docs/reference/traffic.md).
   names:
     <<: *stays
     image: powerdns/pdns-auth-49:4.9.8

@@ -20,7 +20,7 @@ public static class ActiveActiveClient
     /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="configuration">The application's settings. The keys are the same as a gateway's; <c>Gateway:Site</c> and
-    /// <c>Clusters</c> are required (<c>docs/configuration.md</c>).</param>
+    /// <c>Clusters</c> are required (<c>docs/reference/configuration.md</c>).</param>
     /// <param name="connect">
     /// Configures the Orleans client of a site: its streams and filters, or where its silos are listed when that is neither PostgreSQL nor
     /// SQLite. Cluster and service id are set already. Called several times for each site, and must do the same each time.

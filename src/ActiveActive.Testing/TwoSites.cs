@@ -79,7 +79,7 @@ public sealed class TwoSitesOptions
     /// <summary>Random seed for message loss (<see cref="TwoSites.Lose"/>).</summary>
     public int Seed { get; set; } = 1;
 
-    /// <summary>Silo settings as in <c>docs/configuration.md</c>, e.g. <c>Replication:TombstoneAge</c>.</summary>
+    /// <summary>Silo settings as in <c>docs/reference/configuration.md</c>, e.g. <c>Replication:TombstoneAge</c>.</summary>
     public IDictionary<string, string?> Settings { get; } = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>

@@ -1,4 +1,4 @@
-"""Tries each door of the running deployment without its credential, and with it, so that a closed door is not just a wrong address (docs/security.md)."""
+"""Tries each door of the running deployment without its credential, and with it, so that a closed door is not just a wrong address (docs/reference/security.md)."""
 import re
 import subprocess
 from collections.abc import Callable

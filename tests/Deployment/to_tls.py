@@ -3,7 +3,7 @@
 
   to_tls.py [FOLDER]   as root, after 'dotnet build -c Release'; FOLDER keeps images and logs (else they go), but no volumes
 
-First site by site under load, then with a stop and new volumes (docs/upgrading.md).
+First site by site under load, then with a stop and new volumes (docs/reference/upgrading.md).
 Exit code 0: no call failed, nothing was lost, and plain text is refused in the end.
 """
 import json
@@ -40,7 +40,7 @@ def add_to_compose(deployment: Deployment, added: dict[str, tuple[dict[str, str]
 
 
 def site_by_site(deployment: Deployment) -> None:
-    """docs/upgrading.md, 'Site by site'."""
+    """docs/reference/upgrading.md, 'Site by site'."""
     folder, added = f"{deployment.folder}/certificates", {}
     deployment.engine.run("env", "SECURITY=tls", "OWNER=1654:1654", "sh", f"{PROJECT}/deploy/make-secrets", f"{folder}/authority",
                           *(f"{site}={folder}/{site}" for site in SITES))
@@ -94,7 +94,7 @@ def check_greeting(deployment: Deployment, expected: int) -> None:
 
 
 def with_a_stop(deployment: Deployment) -> None:
-    """docs/upgrading.md, 'With Compose'."""
+    """docs/reference/upgrading.md, 'With Compose'."""
     deployment.operator("backup", "--site", "b", "--to", "shop-b.backup")
     deployment.operator("backup", "--to", "shop-a.backup")
     deployment.compose("down")

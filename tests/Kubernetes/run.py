@@ -36,7 +36,7 @@ def publish(folder: str) -> str:
 
 
 def values() -> dict:
-    """One file for both sites, as docs/kubernetes.md has it. The clusters of both are one here, so that services of the other site have names."""
+    """One file for both sites, as docs/run/kubernetes.md has it. The clusters of both are one here, so that services of the other site have names."""
     small = {"requests": {"cpu": "10m", "memory": "128Mi"}}
     return {
         "sites": {site: {

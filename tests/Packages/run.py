@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Moves in as docs/getting-started.md tells its reader to, outside the checkout, and runs every command of the page as it is printed there. The pages on tests and Aspire follow.
+"""Moves in as docs/start/getting-started.md tells its reader to, outside the checkout, and runs every command of the page as it is printed there. The pages on tests and Aspire follow.
 
   run.py [--packed FOLDER] [tool|packages|sources|lean]...   as root; all when not said
 
 'tool' starts the shop with the installed tool. 'packages' takes the project from a folder of packages, 'sources' from a git submodule.
-'lean' publishes silos without the bundle, as docs/packages.md says, prints their sizes and runs them.
+'lean' publishes silos without the bundle, as docs/reference/packages.md says, prints their sizes and runs them.
 The packages are what 'dotnet pack -c Release' makes of a clean clone of HEAD, or what it has made in FOLDER. Nothing else will do: with
 '--no-build', other files are packed. The commands run in a network of their own, so that the ports on the page are free.
 Exit code 0: everything was built, and every call answered what the page says.
@@ -121,7 +121,7 @@ def using(text: str) -> str:
 
 def follow(reader: Reader, translate) -> None:
     """The tutorial, from top to bottom."""
-    for language, before, code in blocks("getting-started.md"):
+    for language, before, code in blocks("start/getting-started.md"):
         if language == "csharp":
             file = re.findall(r"`(\w+\.cs)`", before)[-1]
             (reader.folder / file).write_text(using(before.split("**")[-1]) + "\n" + code if file != "Program.cs" else code)
@@ -147,13 +147,13 @@ def follow(reader: Reader, translate) -> None:
 
 
 def try_tests(reader: Reader, translate) -> None:
-    """docs/testing.md in a new project of tests."""
+    """docs/build/testing.md in a new project of tests."""
     tests = reader.folder.parent / "Ballots.Tests"
     reader.run("dotnet new xunit -o Ballots.Tests && rm Ballots.Tests/UnitTest1.cs && dotnet add Ballots.Tests reference Ballots", reader.folder.parent)
     reader.folder = tests
-    _, before, reference = blocks("testing.md")[0]
+    _, before, reference = blocks("build/testing.md")[0]
     reader.run(translate(reference.strip()))
-    _, before, code = blocks("testing.md")[1]
+    _, before, code = blocks("build/testing.md")[1]
     (tests / "BallotTests.cs").write_text(using(before) + "\n" + code)
     told = reader.run("dotnet test -c Release")
     if not re.search(r"Passed!.*Passed: +2", told):
@@ -164,7 +164,7 @@ def try_tests(reader: Reader, translate) -> None:
 def try_template(reader: Reader) -> None:
     """The page's application as its template makes it, under a name with everything in it that names have."""
     folder, name = reader.folder.parent, "My Shop.Web-2"
-    for command in re.findall(r"`(dotnet new (?:install|activeactive) [^`]+)`", (PROJECT / "docs/getting-started.md").read_text()):
+    for command in re.findall(r"`(dotnet new (?:install|activeactive) [^`]+)`", (PROJECT / "docs/start/getting-started.md").read_text()):
         # The machine's own templates stay as they are.
         say(f"  {command}")
         reader.run(f"{command.replace('Shop', repr(name))} --debug:custom-hive {folder}/templates", folder)
@@ -205,9 +205,9 @@ def until(what: str, check) -> None:
 
 
 def try_app_host(reader: Reader, translate) -> None:
-    """docs/aspire.md in a new app host, which is killed in the end."""
+    """docs/reference/aspire.md in a new app host, which is killed in the end."""
     reader.folder = place = reader.folder.parent
-    *files, (_, _, start) = blocks("aspire.md")[:4]
+    *files, (_, _, start) = blocks("reference/aspire.md")[:4]
     for _, before, code in files:
         file = place / re.findall(r"`(AppHost/[\w./]+)`", before)[-1]
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -257,7 +257,7 @@ def install(reader: Reader, feed: Path) -> None:
         f'<fallbackPackageFolders><add key="known" value="{folder}/known" /></fallbackPackageFolders></configuration>')
     reader.environment["NUGET_PACKAGES"] = str(folder / "installed")
     # As the page says, but the machine's own sources and tools stay as they are.
-    source, tool = re.findall(r"^dotnet (?:nuget add source|tool install) .*", (PROJECT / "docs/getting-started.md").read_text(), re.M)
+    source, tool = re.findall(r"^dotnet (?:nuget add source|tool install) .*", (PROJECT / "docs/start/getting-started.md").read_text(), re.M)
     reader.run(source.replace("$PWD/artifacts/package/release", str(feed)) + f" --configfile {folder}/nuget.config")
     reader.run(tool.replace("--global", f"--tool-path {folder}/tools"))
 

@@ -3,7 +3,7 @@
 #   helm install shop deploy/helm/activeactive -f shop.yaml --set site=a
 #   helm install shop deploy/helm/activeactive -f shop.yaml --set site=b
 #
-# docs/kubernetes.md has an example file and lists the prerequisites.
+# docs/run/kubernetes.md has an example file and lists the prerequisites.
 #
 # "String or secret" means a string, or { secret: NAME, key: KEY } in the release's namespace. A string can refer to `env` entries as $(NAME).
 
@@ -15,7 +15,7 @@ sites: {}
 #  a:
 #    # PostgreSQL for cluster membership. String or secret. Gateways of all sites read it.
 #    sql: Host=sql-a.example;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)
-#    # Redis or PostgreSQL (docs/postgresql.md) for grain state. String or secret. It must flush writes before acknowledging them (docs/configuration.md).
+#    # Redis or PostgreSQL (docs/reference/postgresql.md) for grain state. String or secret. It must flush writes before acknowledging them (docs/reference/configuration.md).
 #    store: store-a.example:6379,password=$(STORE_PASSWORD)
 #    # Kafka or Event Hubs: any setting of Replication:Hubs:{site}, each a string or secret. Silos of all sites read it.
 #    hub: { BootstrapServers: "hub-a.example:9092" }
@@ -36,7 +36,7 @@ arbiter:
   certificateFile: ""
   privateKeyFile: ""
 
-# One of `sites` that is in another city (docs/far-site.md). No strong write waits for it. Give every release the same values.
+# One of `sites` that is in another city (docs/reference/far-site.md). No strong write waits for it. Give every release the same values.
 farSite:
   site: ""
   # Client addresses of all members of its own etcd, in its city. It takes the credentials of `arbiter`.
@@ -53,7 +53,7 @@ secrets:
   # Additional secrets to mount in /secrets of all pods, gateways included. For one kind of pod, use silo.secrets or gateway.secrets.
   more: []
 
-# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/security.md). Off by default only so that
+# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/reference/security.md). Off by default only so that
 # older releases can be upgraded: enable it for new ones. `secrets.name` then holds the `silo` folder that SECURITY=tls deploy/make-secrets writes.
 tls:
   enabled: false
@@ -85,7 +85,7 @@ silo:
   # The address a silo advertises, including to other sites' gateways. "pod": the pod IP, if pod IPs are routable between clusters.
   # "node": the node IP, if they are not. The silo then uses host ports 8443, 11111 and 30000, so each node runs at most one.
   address: pod
-  # Any silo setting from docs/configuration.md, string or secret, e.g. Strong__SiteGrace: 5s
+  # Any silo setting from docs/reference/configuration.md, string or secret, e.g. Strong__SiteGrace: 5s
   settings: {}
   # As `env` and `secrets.more`, but only for silos and for the job that creates the groups, e.g. STORE_PASSWORD: { secret: stores, key: redis }
   env: {}
@@ -111,7 +111,7 @@ silo:
 gateway:
   image: activeactive-gateway
   replicas: 2
-  # Any gateway setting from docs/configuration.md, string or secret.
+  # Any gateway setting from docs/reference/configuration.md, string or secret.
   settings: {}
   # As `env` and `secrets.more`, but only for gateways.
   env: {}
@@ -155,7 +155,7 @@ groups:
 monitoring:
   # Adds prometheus.io/scrape annotations.
   annotations: true
-  # For the Prometheus Operator: a PodMonitor, and the alert rules of docs/alerts.md.
+  # For the Prometheus Operator: a PodMonitor, and the alert rules of docs/reference/alerts.md.
   podMonitor: false
   rules: false
   # Labels that the operator selects both by, e.g. { release: prometheus }

@@ -29,7 +29,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#farsitebehind
+              runbook: docs/reference/alerts.md#farsitebehind
               summary: 'The far site lacks the strong writes of site a of the last 120 s'
               description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
       - eval_time: 6m
@@ -37,7 +37,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#transactionsunfinished
+              runbook: docs/reference/alerts.md#transactionsunfinished
               summary: 'Coordinators in site a cannot notify 2 participants of a commit'
               description: Nothing is lost. The participants' group has no owner, or their grain cannot be activated. The log of the coordinator's silo names them.
       - { eval_time: 45s, alertname: OwnershipGroupsUnowned, exp_alerts: [] }
@@ -46,7 +46,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipgroupsunowned
+              runbook: docs/reference/alerts.md#ownershipgroupsunowned
               summary: '5 groups have no live owner, according to site a'
               description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'operator take-over' reports what may be lost.
       - { eval_time: 4m, alertname: OwnershipGroupsInOneStore, exp_alerts: [] }
@@ -55,7 +55,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipgroupsinonestore
+              runbook: docs/reference/alerts.md#ownershipgroupsinonestore
               summary: '7 groups of site b are only in its own store'
               description: A second failure would stop them or lose acknowledged writes. The other site's store or the site link is down. The in-sync set recovers automatically once it is back.
       - { eval_time: 2m, alertname: OwnershipLeaseNearlyOver, exp_alerts: [] }
@@ -64,7 +64,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, instance: a-1, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipleasenearlyover
+              runbook: docs/reference/alerts.md#ownershipleasenearlyover
               summary: 'Silo a-1 renewed its lease just before expiry 4 times'
               description: The arbiter is slow or the silo is pausing. Any later and the silo would have lost all its groups.
       - eval_time: 3m
@@ -72,7 +72,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, instance: b-2, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipmachinefailed
+              runbook: docs/reference/alerts.md#ownershipmachinefailed
               summary: 'The ownership state machine on b-2 failed and restarted'
               description: This is a bug. The silo released its groups, and nothing was wrongly acknowledged. Keep the silo's log.
       - { eval_time: 1m, alertname: OwnershipChangesOften, exp_alerts: [] }
@@ -82,7 +82,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipchangesoften
+              runbook: docs/reference/alerts.md#ownershipchangesoften
               summary: 'Site a lost ownership of a group 32 times in ten minutes'
               description: Callers wait each time. Check the arbiter, silo pauses and clock drift.
       - { eval_time: 1m, alertname: OwnershipStoreSilent, exp_alerts: [] }
@@ -91,7 +91,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipstoresilent
+              runbook: docs/reference/alerts.md#ownershipstoresilent
               summary: '4.0 store requests per second from site a go unanswered'
               description: The silo's log names the store. Writes wait for it until it leaves the in-sync set.
       - eval_time: 9m
@@ -99,7 +99,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipwritesrefused
+              runbook: docs/reference/alerts.md#ownershipwritesrefused
               summary: 'Site b is rejecting 2.0 strong state operations per second'
               description: They were not applied. A few are normal when ownership changes; a sustained rate is not.
 
@@ -115,7 +115,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#ownershiparbiterfillsup
+              runbook: docs/reference/alerts.md#ownershiparbiterfillsup
               summary: 'Site a cannot compact etcd'
               description: etcd will be full within weeks, and leases then cannot be renewed. The silo's log says why. Usually the Arbiter:UserName user lacks the root role.
 
@@ -131,7 +131,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, site: a }
             exp_annotations:
-              runbook: docs/alerts.md#ownershipchangesoften
+              runbook: docs/reference/alerts.md#ownershipchangesoften
               summary: 'Site a lost ownership of a group 43 times in ten minutes (the drill site-loss may be the cause)'
               description: Callers wait each time. Check the arbiter, silo pauses and clock drift.
 
@@ -147,7 +147,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, site: a }
             exp_annotations:
-              runbook: docs/alerts.md#subscriberparked
+              runbook: docs/reference/alerts.md#subscriberparked
               summary: 'Site a has parked events for a subscriber that keeps failing'
               description: Nothing is lost. 'client outbox list' says why; after a fix, run 'client outbox replay'.
       - { eval_time: 90s, alertname: SubscriberLate, exp_alerts: [] }
@@ -156,7 +156,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, site: a }
             exp_annotations:
-              runbook: docs/alerts.md#subscriberlate
+              runbook: docs/reference/alerts.md#subscriberlate
               summary: 'Events of the outbox have waited in site a for more than two minutes'
               description: Their subscriber is slow, failing or out of reach. 'client outbox list' says which.
       - { eval_time: 90s, alertname: SubscriberBacklogFull, exp_alerts: [] }
@@ -165,7 +165,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, site: a }
             exp_annotations:
-              runbook: docs/alerts.md#subscriberbacklogfull
+              runbook: docs/reference/alerts.md#subscriberbacklogfull
               summary: 'A backlog of the outbox in site a is nearly full'
               description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.
 
@@ -181,7 +181,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, site: a }
             exp_annotations:
-              runbook: docs/alerts.md#streambacklogfull
+              runbook: docs/reference/alerts.md#streambacklogfull
               summary: 'The backlog of a stream in site a is nearly full'
               description: When it is full, its publishers wait. A subscriber is slow or out of reach.
       - { eval_time: 1m, alertname: WorkPilesUp, exp_alerts: [] }
@@ -190,7 +190,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, site: a }
             exp_annotations:
-              runbook: docs/alerts.md#workpilesup
+              runbook: docs/reference/alerts.md#workpilesup
               summary: 'A silo in site a has little room left for work that waits'
               description: Then calls are refused, and one-way calls are lost. Check the stores, the site link and the groups' owners.
       - { eval_time: 1m, alertname: WorkDropped, exp_alerts: [] }
@@ -199,7 +199,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, site: a, kind: stream event }
             exp_annotations:
-              runbook: docs/alerts.md#workdropped
+              runbook: docs/reference/alerts.md#workdropped
               summary: 'Site a may have lost work that nobody waited for: stream event'
               description: It is not repeated. The silos' logs name the grains and streams.
 
@@ -214,7 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#strongcopiesdiffer
+              runbook: docs/reference/alerts.md#strongcopiesdiffer
               summary: 'Site a has strong state in which the stores differ'
               description: One copy is wrong. 'client repair' mends it, or names what needs your choice.
       - { eval_time: 1m, alertname: StrongStateRepaired, exp_alerts: [] }
@@ -223,6 +223,6 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#strongstaterepaired
+              runbook: docs/reference/alerts.md#strongstaterepaired
               summary: 'Site a has repaired strong state that a store had lost or damaged'
               description: Find out who changes that store, and run 'client repair' for the rest.

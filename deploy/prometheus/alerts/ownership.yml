@@ -7,7 +7,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#ownershipgroupsunowned
+          runbook: docs/reference/alerts.md#ownershipgroupsunowned
           summary: '{{ $value | printf "%.0f" }} groups have no live owner, according to site {{ $labels.site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'operator take-over' reports what may be lost.
 
@@ -16,7 +16,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#ownershipgroupsinonestore
+          runbook: docs/reference/alerts.md#ownershipgroupsinonestore
           summary: '{{ $value | printf "%.0f" }} groups of site {{ $labels.site }} are only in its own store{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: A second failure would stop them or lose acknowledged writes. The other site's store or the site link is down. The in-sync set recovers automatically once it is back.
 
@@ -25,7 +25,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#farsitebehind
+          runbook: docs/reference/alerts.md#farsitebehind
           summary: 'The far site lacks the strong writes of site {{ $labels.site }} of the last {{ $value | printf "%.0f" }} s{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
 
@@ -34,7 +34,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#strongcopiesdiffer
+          runbook: docs/reference/alerts.md#strongcopiesdiffer
           summary: 'Site {{ $labels.site }} has strong state in which the stores differ{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: One copy is wrong. 'client repair' mends it, or names what needs your choice.
 
@@ -43,7 +43,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#strongstaterepaired
+          runbook: docs/reference/alerts.md#strongstaterepaired
           summary: 'Site {{ $labels.site }} has repaired strong state that a store had lost or damaged{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Find out who changes that store, and run 'client repair' for the rest.
 
@@ -52,7 +52,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#transactionsunfinished
+          runbook: docs/reference/alerts.md#transactionsunfinished
           summary: 'Coordinators in site {{ $labels.site }} cannot notify {{ $value | printf "%.0f" }} participants of a commit{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Nothing is lost. The participants' group has no owner, or their grain cannot be activated. The log of the coordinator's silo names them.
 
@@ -60,7 +60,7 @@ groups:
         expr: sum by (site, instance) (increase(activeactive_strong_lease_late_total[10m])) > 2
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#ownershipleasenearlyover
+          runbook: docs/reference/alerts.md#ownershipleasenearlyover
           summary: 'Silo {{ $labels.instance }} renewed its lease just before expiry {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The arbiter is slow or the silo is pausing. Any later and the silo would have lost all its groups.
 
@@ -68,7 +68,7 @@ groups:
         expr: sum by (site) (increase(activeactive_strong_closed_total{reason!="HandedOver"}[10m])) > 20
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#ownershipchangesoften
+          runbook: docs/reference/alerts.md#ownershipchangesoften
           summary: 'Site {{ $labels.site }} lost ownership of a group {{ $value | printf "%.0f" }} times in ten minutes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Callers wait each time. Check the arbiter, silo pauses and clock drift.
 
@@ -77,7 +77,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#ownershipstoresilent
+          runbook: docs/reference/alerts.md#ownershipstoresilent
           summary: '{{ $value | printf "%.1f" }} store requests per second from site {{ $labels.site }} go unanswered{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The silo's log names the store. Writes wait for it until it leaves the in-sync set.
 
@@ -86,7 +86,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#ownershipwritesrefused
+          runbook: docs/reference/alerts.md#ownershipwritesrefused
           summary: 'Site {{ $labels.site }} is rejecting {{ $value | printf "%.1f" }} strong state operations per second{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: They were not applied. A few are normal when ownership changes; a sustained rate is not.
 
@@ -94,7 +94,7 @@ groups:
         expr: sum by (site, instance) (increase(activeactive_strong_machine_failures_total[15m])) > 0
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#ownershipmachinefailed
+          runbook: docs/reference/alerts.md#ownershipmachinefailed
           summary: 'The ownership state machine on {{ $labels.instance }} failed and restarted'
           description: This is a bug. The silo released its groups, and nothing was wrongly acknowledged. Keep the silo's log.
 
@@ -103,7 +103,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#ownershiparbiterfillsup
+          runbook: docs/reference/alerts.md#ownershiparbiterfillsup
           summary: 'Site {{ $labels.site }} cannot compact etcd'
           description: etcd will be full within weeks, and leases then cannot be renewed. The silo's log says why. Usually the Arbiter:UserName user lacks the root role.
 
@@ -112,7 +112,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#subscriberparked
+          runbook: docs/reference/alerts.md#subscriberparked
           summary: 'Site {{ $labels.site }} has parked events for a subscriber that keeps failing'
           description: Nothing is lost. 'client outbox list' says why; after a fix, run 'client outbox replay'.
 
@@ -121,7 +121,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#subscriberlate
+          runbook: docs/reference/alerts.md#subscriberlate
           summary: 'Events of the outbox have waited in site {{ $labels.site }} for more than two minutes'
           description: Their subscriber is slow, failing or out of reach. 'client outbox list' says which.
 
@@ -130,7 +130,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#subscriberbacklogfull
+          runbook: docs/reference/alerts.md#subscriberbacklogfull
           summary: 'A backlog of the outbox in site {{ $labels.site }} is nearly full'
           description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.
 
@@ -139,7 +139,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#streambacklogfull
+          runbook: docs/reference/alerts.md#streambacklogfull
           summary: 'The backlog of a stream in site {{ $labels.site }} is nearly full'
           description: When it is full, its publishers wait. A subscriber is slow or out of reach.
 
@@ -147,7 +147,7 @@ groups:
         expr: max by (site) (activeactive_strong_waiting_fill) > 0.8
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#workpilesup
+          runbook: docs/reference/alerts.md#workpilesup
           summary: 'A silo in site {{ $labels.site }} has little room left for work that waits'
           description: Then calls are refused, and one-way calls are lost. Check the stores, the site link and the groups' owners.
 
@@ -155,6 +155,6 @@ groups:
         expr: sum by (site, kind) (increase(activeactive_strong_dropped_total[15m])) > 0
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#workdropped
+          runbook: docs/reference/alerts.md#workdropped
           summary: 'Site {{ $labels.site }} may have lost work that nobody waited for: {{ $labels.kind }}'
           description: It is not repeated. The silos' logs name the grains and streams.

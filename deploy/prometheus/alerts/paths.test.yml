@@ -42,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: { activeactive_site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#trafficsitenotserving
+              runbook: docs/reference/alerts.md#trafficsitenotserving
               summary: 'Site b is reachable but not serving calls; they fail over to other sites'
               description: Callers are not affected yet. 'client status' gives the cause. Check the site's store first.
       - { eval_time: 2m, alertname: StoreTakesNoWrites, exp_alerts: [] }
@@ -51,7 +51,7 @@ tests:
         exp_alerts:
           - exp_labels: { activeactive_site: a, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#storetakesnowrites
+              runbook: docs/reference/alerts.md#storetakesnowrites
               summary: 'The store of site a is not accepting writes'
               description: The other site serves its callers. 'client doctor' gives the cause and the fix.
       - { eval_time: 4m, alertname: TrafficSiteDown, exp_alerts: [] }
@@ -60,7 +60,7 @@ tests:
         exp_alerts:
           - exp_labels: { activeactive_site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#trafficsitepartlydown
+              runbook: docs/reference/alerts.md#trafficsitepartlydown
               summary: 'Only some gateways can reach site b'
               description: A network path is down, not the site. Run 'client status' against each gateway to see which are affected.
       - eval_time: 6m
@@ -68,7 +68,7 @@ tests:
         exp_alerts:
           - exp_labels: { activeactive_site: b, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#trafficsitedown
+              runbook: docs/reference/alerts.md#trafficsitedown
               summary: 'No gateway can reach site b'
               description: The other site serves its callers and takes over strong state. Writes it had not yet replicated are missing there until it returns.
       - eval_time: 6m
@@ -76,7 +76,7 @@ tests:
         exp_alerts:
           - exp_labels: { activeactive_site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#trafficshed
+              runbook: docs/reference/alerts.md#trafficshed
               summary: 'Gateways are shedding 5.0 calls per second to site a'
               description: The limit on in-flight calls to the site has been reached. Add silos or shift traffic. Callers were told when to retry.
       - { eval_time: 30s, alertname: TrafficNearlyFull, exp_alerts: [] }
@@ -85,7 +85,7 @@ tests:
         exp_alerts:
           - exp_labels: { instance: gateway-a, activeactive_site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#trafficnearlyfull
+              runbook: docs/reference/alerts.md#trafficnearlyfull
               summary: 'gateway-a is at 84% of its limit for in-flight calls to site a'
               description: At 100% it sheds calls. The site is responding slowly or is overloaded.
       - eval_time: 8m
@@ -93,7 +93,7 @@ tests:
         exp_alerts:
           - exp_labels: { activeactive_site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#trafficoutcomesunknown
+              runbook: docs/reference/alerts.md#trafficoutcomesunknown
               summary: '0.5 calls per second to site a end with an unknown outcome'
               description: A few are normal when a silo dies. A sustained rate means frozen silos or packet loss.
       - { eval_time: 1m, alertname: SiteLinkDown, exp_alerts: [] }
@@ -102,7 +102,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, peer: a, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#sitelinkdown
+              runbook: docs/reference/alerts.md#sitelinkdown
               summary: 'No silo in site b can reach site a'
               description: Strong state continues on one store, and replicated state is not being compared. Check the network, then the certificates' validity dates.
       - eval_time: 3m
@@ -110,7 +110,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, peer: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#sitelinknearlyfull
+              runbook: docs/reference/alerts.md#sitelinknearlyfull
               summary: 'A send queue from site a to site b is 90% full'
               description: At 100% new requests are rejected. The path lacks bandwidth or is losing packets.
       - { eval_time: 4m, alertname: SiteLinkRefused, exp_alerts: [] }
@@ -119,7 +119,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, reason: Certificate, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#sitelinkrefused
+              runbook: docs/reference/alerts.md#sitelinkrefused
               summary: 'Site a rejected connections from another site: Certificate'
               description: A certificate has expired or is from the wrong CA, a site is configured with another site's id, or someone unauthorized is trying to connect.
       - { eval_time: 9m, alertname: SiteLinkCertificateEnds, exp_alerts: [] }
@@ -128,7 +128,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#sitelinkcertificateends
+              runbook: docs/reference/alerts.md#sitelinkcertificateends
               summary: 'The site link certificate of site a expires in 20d 0h 0m 0s'
               description: It should have been renewed by now. Once it expires, the sites reject each other's connections.
       - eval_time: 10m
@@ -136,7 +136,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, use: service, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#certificateends
+              runbook: docs/reference/alerts.md#certificateends
               summary: 'A certificate of site a (service) expires in 20d 0h 0m 0s'
               description: It should have been renewed by now. Once it expires, new connections are rejected.
       - eval_time: 10m
@@ -144,7 +144,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, reason: credential, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#operatorsrefused
+              runbook: docs/reference/alerts.md#operatorsrefused
               summary: 'Site a keeps rejecting operator requests (credential)'
               description: A script is using an old key, or someone is guessing credentials. The logs have the source addresses.
       - { eval_time: 2m, alertname: HubNotWritten, exp_alerts: [] }
@@ -153,7 +153,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, provider: replication, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#hubnotwritten
+              runbook: docs/reference/alerts.md#hubnotwritten
               summary: 'Site a cannot write to its hub (replication)'
               description: New writes wait in the outbox. The silo's log has the hub's error.
       - eval_time: 6m
@@ -161,7 +161,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#hubnotread
+              runbook: docs/reference/alerts.md#hubnotread
               summary: 'Site b cannot read from a hub (replication-a)'
               description: The other site's writes are not arriving. They will be read later, or fetched as state if the hub trims them first.
       - eval_time: 6m
@@ -169,7 +169,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#hubreaderbehind
+              runbook: docs/reference/alerts.md#hubreaderbehind
               summary: 'Site b is 150000 events behind on a hub (replication-a)'
               description: Events are arriving faster than they are applied. Any that exceed the hub's retention before they are read are fetched as state.
       - eval_time: 6m
@@ -177,7 +177,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, provider: replication-a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#hubcachefull
+              runbook: docs/reference/alerts.md#hubcachefull
               summary: 'Site b is reading events faster than it applies them (replication-a)'
               description: A partition's cache is full, which pauses reading. Check the site's store.
       - { eval_time: 4m, alertname: HubEventsRefusedForLong, exp_alerts: [] }
@@ -186,7 +186,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, provider: orders, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#hubeventsrefusedforlong
+              runbook: docs/reference/alerts.md#hubeventsrefusedforlong
               summary: 'Site b keeps rejecting events from a hub (orders)'
               description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.
 
@@ -202,7 +202,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, setting: 'Strong:MaxStateBytes', severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#limitnearlyreached
+              runbook: docs/reference/alerts.md#limitnearlyreached
               summary: 'Site a has used 80 % or more of Strong:MaxStateBytes'
               description: At 100 % writes are refused. Run client doctor, which names the grain.
       - { eval_time: 25m, alertname: LimitNearlyReached, exp_alerts: [] }

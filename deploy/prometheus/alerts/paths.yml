@@ -7,7 +7,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#trafficsitedown
+          runbook: docs/reference/alerts.md#trafficsitedown
           summary: 'No gateway can reach site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The other site serves its callers and takes over strong state. Writes it had not yet replicated are missing there until it returns.
 
@@ -16,7 +16,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#storetakesnowrites
+          runbook: docs/reference/alerts.md#storetakesnowrites
           summary: 'The store of site {{ $labels.activeactive_site }} is not accepting writes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The other site serves its callers. 'client doctor' gives the cause and the fix.
 
@@ -25,7 +25,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#trafficsitepartlydown
+          runbook: docs/reference/alerts.md#trafficsitepartlydown
           summary: 'Only some gateways can reach site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: A network path is down, not the site. Run 'client status' against each gateway to see which are affected.
 
@@ -33,7 +33,7 @@ groups:
         expr: sum by (activeactive_site) (increase(activeactive_traffic_failovers_total{activeactive_reason=~"unavailable|unknown"}[5m])) > 0
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#trafficsitenotserving
+          runbook: docs/reference/alerts.md#trafficsitenotserving
           summary: 'Site {{ $labels.activeactive_site }} is reachable but not serving calls; they fail over to other sites{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Callers are not affected yet. 'client status' gives the cause. Check the site's store first.
 
@@ -42,7 +42,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#trafficshed
+          runbook: docs/reference/alerts.md#trafficshed
           summary: 'Gateways are shedding {{ $value | printf "%.1f" }} calls per second to site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The limit on in-flight calls to the site has been reached. Add silos or shift traffic. Callers were told when to retry.
 
@@ -51,7 +51,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#trafficnearlyfull
+          runbook: docs/reference/alerts.md#trafficnearlyfull
           summary: '{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit for in-flight calls to site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: At 100% it sheds calls. The site is responding slowly or is overloaded.
 
@@ -60,7 +60,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#trafficoutcomesunknown
+          runbook: docs/reference/alerts.md#trafficoutcomesunknown
           summary: '{{ $value | printf "%.1f" }} calls per second to site {{ $labels.activeactive_site }} end with an unknown outcome{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: A few are normal when a silo dies. A sustained rate means frozen silos or packet loss.
 
@@ -69,7 +69,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#sitelinkdown
+          runbook: docs/reference/alerts.md#sitelinkdown
           summary: 'No silo in site {{ $labels.site }} can reach site {{ $labels.peer }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Strong state continues on one store, and replicated state is not being compared. Check the network, then the certificates' validity dates.
 
@@ -78,7 +78,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#sitelinknearlyfull
+          runbook: docs/reference/alerts.md#sitelinknearlyfull
           summary: 'A send queue from site {{ $labels.site }} to site {{ $labels.peer }} is {{ $value | humanizePercentage }} full{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: At 100% new requests are rejected. The path lacks bandwidth or is losing packets.
 
@@ -86,7 +86,7 @@ groups:
         expr: sum by (site, reason) (increase(activeactive_sitelink_refused_total[10m])) > 0
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#sitelinkrefused
+          runbook: docs/reference/alerts.md#sitelinkrefused
           summary: 'Site {{ $labels.site }} rejected connections from another site: {{ $labels.reason }}'
           description: A certificate has expired or is from the wrong CA, a site is configured with another site's id, or someone unauthorized is trying to connect.
 
@@ -95,7 +95,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#sitelinkcertificateends
+          runbook: docs/reference/alerts.md#sitelinkcertificateends
           summary: 'The site link certificate of site {{ $labels.site }} expires in {{ $value | humanizeDuration }}'
           description: It should have been renewed by now. Once it expires, the sites reject each other's connections.
 
@@ -104,7 +104,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#certificateends
+          runbook: docs/reference/alerts.md#certificateends
           summary: 'A certificate of site {{ $labels.site }} ({{ $labels.use }}) expires in {{ $value | humanizeDuration }}'
           description: It should have been renewed by now. Once it expires, new connections are rejected.
 
@@ -112,7 +112,7 @@ groups:
         expr: sum by (site, reason) (increase(activeactive_operators_refused_total[10m])) > 10
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#operatorsrefused
+          runbook: docs/reference/alerts.md#operatorsrefused
           summary: 'Site {{ $labels.site }} keeps rejecting operator requests ({{ $labels.reason }})'
           description: A script is using an old key, or someone is guessing credentials. The logs have the source addresses.
 
@@ -120,7 +120,7 @@ groups:
         expr: sum by (site, setting) (increase(activeactive_limits_near_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#limitnearlyreached
+          runbook: docs/reference/alerts.md#limitnearlyreached
           summary: 'Site {{ $labels.site }} has used 80 % or more of {{ $labels.setting }}'
           description: At 100 % writes are refused. Run client doctor, which names the grain.
 
@@ -129,7 +129,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#hubnotwritten
+          runbook: docs/reference/alerts.md#hubnotwritten
           summary: 'Site {{ $labels.site }} cannot write to its hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: New writes wait in the outbox. The silo's log has the hub's error.
 
@@ -138,7 +138,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#hubnotread
+          runbook: docs/reference/alerts.md#hubnotread
           summary: 'Site {{ $labels.site }} cannot read from a hub ({{ $labels.provider }}){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The other site's writes are not arriving. They will be read later, or fetched as state if the hub trims them first.
 
@@ -147,7 +147,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#hubreaderbehind
+          runbook: docs/reference/alerts.md#hubreaderbehind
           summary: 'Site {{ $labels.site }} is {{ $value | printf "%.0f" }} events behind on a hub ({{ $labels.provider }})'
           description: Events are arriving faster than they are applied. Any that exceed the hub's retention before they are read are fetched as state.
 
@@ -156,7 +156,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#hubcachefull
+          runbook: docs/reference/alerts.md#hubcachefull
           summary: 'Site {{ $labels.site }} is reading events faster than it applies them ({{ $labels.provider }})'
           description: A partition's cache is full, which pauses reading. Check the site's store.
 
@@ -164,6 +164,6 @@ groups:
         expr: sum by (site, provider) (increase(activeactive_hub_undeliverable_total[10m])) > 0
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#hubeventsrefusedforlong
+          runbook: docs/reference/alerts.md#hubeventsrefusedforlong
           summary: 'Site {{ $labels.site }} keeps rejecting events from a hub ({{ $labels.provider }})'
           description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.

@@ -38,7 +38,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, peer: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationdifferedsilently
+              runbook: docs/reference/alerts.md#replicationdifferedsilently
               summary: 'Sites b and a had silently diverged on 1 grain'
               description: They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.
       - eval_time: 10m
@@ -46,12 +46,12 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, peer: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationdifferedsilently
+              runbook: docs/reference/alerts.md#replicationdifferedsilently
               summary: 'Sites b and a had silently diverged on 1 grain'
               description: They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationdifferedsilently
+              runbook: docs/reference/alerts.md#replicationdifferedsilently
               summary: 'The store of site b corrupted grain state 2 times'
               description: Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run client repair to read all state and fix what is corrupt.
       - eval_time: 8m
@@ -59,7 +59,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationnotcompared
+              runbook: docs/reference/alerts.md#replicationnotcompared
               summary: 'A partition in site b has not been compared with another site for 1h 6m 40s'
               description: The site link is down, or comparisons are failing. Silent divergence is not being repaired. Raise this alert's threshold if Replication:ComparePeriod is longer than half an hour.
       - { eval_time: 2m, alertname: ReplicationOutboxAging, exp_alerts: [] }
@@ -68,7 +68,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationoutboxaging
+              runbook: docs/reference/alerts.md#replicationoutboxaging
               summary: 'Site a has not shipped writes for 1m 0s'
               description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'client replication status'.
       - { eval_time: 3m, alertname: ReplicationOutboxNearlyFull, exp_alerts: [] }
@@ -77,7 +77,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#replicationoutboxnearlyfull
+              runbook: docs/reference/alerts.md#replicationoutboxnearlyfull
               summary: 'The outbox of a partition in site a is 90% full'
               description: At 100%, writes to grains not already in it are rejected (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
       - eval_time: 3m
@@ -85,7 +85,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationeventsparked
+              runbook: docs/reference/alerts.md#replicationeventsparked
               summary: 'Site b could not apply 3 events'
               description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
       - { eval_time: 3m, alertname: ReplicationConflictsLost, exp_alerts: [] }
@@ -94,7 +94,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationconflictslost
+              runbook: docs/reference/alerts.md#replicationconflictslost
               summary: 'The conflict ledger of site b dropped 2 records'
               description: The ledger could not keep every write that a merge discarded. 'client conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
       - { eval_time: 3m, alertname: ReplicationEventsMissing, exp_alerts: [] }
@@ -103,7 +103,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, origin: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationeventsmissing
+              runbook: docs/reference/alerts.md#replicationeventsmissing
               summary: 'Site b missed events from site a'
               description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'client verify' shows when the sites have converged.
       - eval_time: 8m
@@ -111,7 +111,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationstorenotpowersafe
+              runbook: docs/reference/alerts.md#replicationstorenotpowersafe
               summary: 'The store of site b is not known to flush writes before it acknowledges them'
               description: A power failure may lose acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet); for a store that hides its settings, set Store:Durability.
       - { eval_time: 10m, alertname: ReplicationTombstonesNotCollected, exp_alerts: [] }
@@ -120,7 +120,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationtombstonesnotcollected
+              runbook: docs/reference/alerts.md#replicationtombstonesnotcollected
               summary: 'Tombstone collection in site a is 2h 0m 0s overdue'
               description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'client sites remove'.
       - { eval_time: 3m, alertname: ReplicationParkedNearlyFull, exp_alerts: [] }
@@ -129,7 +129,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#replicationparkednearlyfull
+              runbook: docs/reference/alerts.md#replicationparkednearlyfull
               summary: 'A partition in site b is at 90% of its limit for parked events'
               description: At 100% the partition stalls until some are replayed or dropped.
       - eval_time: 10m
@@ -137,7 +137,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, origin: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationlaghigh
+              runbook: docs/reference/alerts.md#replicationlaghigh
               summary: 'Replication lag from site a to site b is 9.9s (99th percentile)'
               description: Lag is measured against the origin's clock, so check for clock skew too.
       - { eval_time: 6m, alertname: ReplicationStateNotReceived, exp_alerts: [] }
@@ -146,7 +146,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, origin: b, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationstatenotreceived
+              runbook: docs/reference/alerts.md#replicationstatenotreceived
               summary: 'Site a is waiting for the state of 8 partitions from site b'
               description: The site link is down, or some of the state is being rejected (written by newer code, or timestamped far in the future).
       - { eval_time: 4m, alertname: ReplicationLossAtStake, exp_alerts: [] }
@@ -155,7 +155,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationlossatstake
+              runbook: docs/reference/alerts.md#replicationlossatstake
               summary: 'Losing site a now would lose 1200 grains and events'
               description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
       - { eval_time: 3m, alertname: ReplicationEventsRefused, exp_alerts: [] }
@@ -164,7 +164,7 @@ tests:
         exp_alerts:
           - exp_labels: { site: b, origin: a, reason: Forged, severity: critical }
             exp_annotations:
-              runbook: docs/alerts.md#replicationeventsrefused
+              runbook: docs/reference/alerts.md#replicationeventsrefused
               summary: 'Site b rejected events from site a: Forged'
               description: UnknownKey means that a new key has not reached all silos, and the partition is waiting for it. Forged or misplaced events mean that someone unauthorized can write to the hub.
 
@@ -182,6 +182,6 @@ tests:
         exp_alerts:
           - exp_labels: { site: a, severity: warning }
             exp_annotations:
-              runbook: docs/alerts.md#replicationnotconfirmed
+              runbook: docs/reference/alerts.md#replicationnotconfirmed
               summary: 'No other site has confirmed the writes of site a for 3m 0s'
               description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'client doctor'.

@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationoutboxaging
+          runbook: docs/reference/alerts.md#replicationoutboxaging
           summary: 'Site {{ $labels.site }} has not shipped writes for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'client replication status'.
 
@@ -15,7 +15,7 @@ groups:
         expr: max by (site) (activeactive_replication_outbox_fill) > 0.8
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#replicationoutboxnearlyfull
+          runbook: docs/reference/alerts.md#replicationoutboxnearlyfull
           summary: 'The outbox of a partition in site {{ $labels.site }} is {{ $value | humanizePercentage }} full{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: At 100%, writes to grains not already in it are rejected (429). Bring the hub back, or raise Replication:MaxDirtyGrains.
 
@@ -24,7 +24,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationeventsparked
+          runbook: docs/reference/alerts.md#replicationeventsparked
           summary: 'Site {{ $labels.site }} could not apply {{ $value | printf "%.0f" }} event{{ if ge $value 1.5 }}s{{ end }}'
           description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
 
@@ -32,7 +32,7 @@ groups:
         expr: sum by (site) (increase(activeactive_replication_conflicts_lost_total[10m])) > 0
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationconflictslost
+          runbook: docs/reference/alerts.md#replicationconflictslost
           summary: 'The conflict ledger of site {{ $labels.site }} dropped {{ $value | printf "%.0f" }} record{{ if ge $value 1.5 }}s{{ end }}'
           description: The ledger could not keep every write that a merge discarded. 'client conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
 
@@ -40,7 +40,7 @@ groups:
         expr: max by (site) (activeactive_replication_parked_fill) > 0.8
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#replicationparkednearlyfull
+          runbook: docs/reference/alerts.md#replicationparkednearlyfull
           summary: 'A partition in site {{ $labels.site }} is at {{ $value | humanizePercentage }} of its limit for parked events'
           description: At 100% the partition stalls until some are replayed or dropped.
 
@@ -49,7 +49,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationlaghigh
+          runbook: docs/reference/alerts.md#replicationlaghigh
           summary: 'Replication lag from site {{ $labels.origin }} to site {{ $labels.site }} is {{ $value | humanizeDuration }} (99th percentile){{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Lag is measured against the origin's clock, so check for clock skew too.
 
@@ -57,7 +57,7 @@ groups:
         expr: sum by (site, origin) (increase(activeactive_replication_gaps_total[10m])) > 0
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationeventsmissing
+          runbook: docs/reference/alerts.md#replicationeventsmissing
           summary: 'Site {{ $labels.site }} missed events from site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'client verify' shows when the sites have converged.
 
@@ -66,7 +66,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationstatenotreceived
+          runbook: docs/reference/alerts.md#replicationstatenotreceived
           summary: 'Site {{ $labels.site }} is waiting for the state of {{ $value | printf "%.0f" }} partition{{ if ge $value 1.5 }}s{{ end }} from site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: The site link is down, or some of the state is being rejected (written by newer code, or timestamped far in the future).
 
@@ -77,7 +77,7 @@ groups:
           or sum by (site) (increase(activeactive_replication_damaged_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationdifferedsilently
+          runbook: docs/reference/alerts.md#replicationdifferedsilently
           summary: '{{ if $labels.peer }}Sites {{ $labels.site }} and {{ $labels.peer }} had silently diverged on {{ $value | printf "%.0f" }} grain{{ if ge $value 1.5 }}s{{ end }}{{ else }}The store of site {{ $labels.site }} corrupted grain state {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ end }}'
           description: '{{ if $labels.peer }}They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.{{ else }}Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run client repair to read all state and fix what is corrupt.{{ end }}'
 
@@ -86,7 +86,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationnotcompared
+          runbook: docs/reference/alerts.md#replicationnotcompared
           summary: 'A partition in site {{ $labels.site }} has not been compared with another site for {{ $value | humanizeDuration }}'
           description: The site link is down, or comparisons are failing. Silent divergence is not being repaired. Raise this alert's threshold if Replication:ComparePeriod is longer than half an hour.
 
@@ -95,7 +95,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationtombstonesnotcollected
+          runbook: docs/reference/alerts.md#replicationtombstonesnotcollected
           summary: 'Tombstone collection in site {{ $labels.site }} is {{ $value | humanizeDuration }} overdue'
           description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'client sites remove'.
 
@@ -104,7 +104,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationlossatstake
+          runbook: docs/reference/alerts.md#replicationlossatstake
           summary: 'Losing site {{ $labels.site }} now would lose {{ $value | printf "%.0f" }} grains and events{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
 
@@ -113,7 +113,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationnotconfirmed
+          runbook: docs/reference/alerts.md#replicationnotconfirmed
           summary: 'No other site has confirmed the writes of site {{ $labels.site }} for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'client doctor'.
 
@@ -122,7 +122,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          runbook: docs/alerts.md#replicationstorenotpowersafe
+          runbook: docs/reference/alerts.md#replicationstorenotpowersafe
           summary: 'The store of site {{ $labels.site }} is not known to flush writes before it acknowledges them'
           description: A power failure may lose acknowledged writes. Set appendfsync always (Redis) or commit wait (Garnet); for a store that hides its settings, set Store:Durability.
 
@@ -130,6 +130,6 @@ groups:
         expr: sum by (site, origin, reason) (increase(activeactive_replication_refused_events_total[10m])) > 0
         labels: { severity: critical }
         annotations:
-          runbook: docs/alerts.md#replicationeventsrefused
+          runbook: docs/reference/alerts.md#replicationeventsrefused
           summary: 'Site {{ $labels.site }} rejected events from site {{ $labels.origin }}: {{ $labels.reason }}'
           description: UnknownKey means that a new key has not reached all silos, and the partition is waiting for it. Forged or misplaced events mean that someone unauthorized can write to the hub.

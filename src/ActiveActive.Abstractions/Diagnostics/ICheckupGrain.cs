@@ -25,7 +25,7 @@ internal sealed record ProcessCheckup(
 
 /// <summary>Something that is wrong with a process, or was lately.</summary>
 /// <remarks>It travels in words, so that an older gateway can show what a newer silo has learned to notice.</remarks>
-/// <param name="Kind">Its stable name, as in <c>docs/doctor.md</c>.</param>
+/// <param name="Kind">Its stable name, as in <c>docs/reference/doctor.md</c>.</param>
 /// <param name="Subject">What tells two of a kind apart, e.g. the other site; may be empty.</param>
 /// <param name="What">Completes a sentence whose subject is the process.</param>
 /// <param name="Remedy">What to do.</param>

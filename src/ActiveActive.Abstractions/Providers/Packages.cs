@@ -1,6 +1,8 @@
 namespace ActiveActive;
 
-/// <summary>The packages that a silo may have besides its core (<c>docs/packages.md</c>). Each has an assembly of its name.</summary>
+/// <summary>
+/// The packages that a silo may have besides its core (<c>docs/reference/packages.md</c>). Each has an assembly of its name.
+/// </summary>
 internal static class Packages
 {
     public const string AzureEventHubs = "ActiveActive.AzureEventHubs";

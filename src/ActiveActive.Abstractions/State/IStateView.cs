@@ -8,7 +8,7 @@ public interface IStateView<TState> where TState : class
 {
     /// <summary>A page of the grains whose stored state meets a condition. It activates none of them.</summary>
     /// <typeparam name="TGrain">An interface of the grain that has the state.</typeparam>
-    /// <param name="condition">Compares stored members with values, as <c>docs/views.md</c> lists.</param>
+    /// <param name="condition">Compares stored members with values, as <c>docs/reference/views.md</c> lists.</param>
     /// <param name="query">Which page, and how recent; null for the first 100, however stale.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="InvalidRequestException">The condition or the query cannot be used.</exception>

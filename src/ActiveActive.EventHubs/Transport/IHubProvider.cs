@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.EventHubs.Transport;
 
-/// <summary>A kind of hub that speaks neither Kafka's protocol nor AMQP. See <c>docs/providers.md</c>.</summary>
+/// <summary>A kind of hub that speaks neither Kafka's protocol nor AMQP. See <c>docs/reference/providers.md</c>.</summary>
 [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubProvider
 {

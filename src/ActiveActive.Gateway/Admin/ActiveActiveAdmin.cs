@@ -7,7 +7,7 @@ using ActiveActive.Operations;
 
 namespace Microsoft.AspNetCore.Builder;
 
-/// <summary>An application's own routes for operators (<c>docs/security.md</c>).</summary>
+/// <summary>An application's own routes for operators (<c>docs/reference/security.md</c>).</summary>
 public static class ActiveActiveAdmin
 {
     /// <summary>

@@ -9,8 +9,8 @@ namespace Microsoft.AspNetCore.Builder;
 public static class ActiveActiveScopes
 {
     /// <summary>
-    /// Serves only callers whose token or key has one of the scopes (<c>docs/security.md</c>). Anonymous callers get 401, and other callers
-    /// 403. If no credentials are configured, nobody is served.
+    /// Serves only callers whose token or key has one of the scopes (<c>docs/reference/security.md</c>). Anonymous callers get 401, and
+    /// other callers 403. If no credentials are configured, nobody is served.
     /// </summary>
     /// <param name="endpoints">A route, or a group of them.</param>
     /// <param name="anyOf">At least one scope, without spaces.</param>

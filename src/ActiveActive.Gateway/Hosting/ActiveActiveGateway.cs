@@ -11,7 +11,7 @@ public static class ActiveActiveGateway
 {
     /// <summary>
     /// Adds a gateway to the application: the clusters of both sites behind one <see cref="IGrainFactory"/>, and listeners with the
-    /// operators' endpoints and console. The settings are those of the application (<c>docs/configuration.md</c>).
+    /// operators' endpoints and console. The settings are those of the application (<c>docs/reference/configuration.md</c>).
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <returns>The application.</returns>
@@ -43,8 +43,8 @@ public static class ActiveActiveGateway
     }
 
     /// <summary>
-    /// Maps health, and makes the application's responses follow <c>docs/traffic.md</c>: each names the site that served it, or is a
-    /// problem document. Call before mapping anything else.
+    /// Maps health, and makes the application's responses follow <c>docs/reference/traffic.md</c>: each names the site that served it, or
+    /// is a problem document. Call before mapping anything else.
     /// </summary>
     /// <param name="app">The application.</param>
     /// <returns>Where to map endpoints that call grains: each call goes to the site its request asks for and the policy allows.</returns>

@@ -6,7 +6,8 @@ using Microsoft.Extensions.Primitives;
 namespace ActiveActive.Gateway.Requests;
 
 /// <summary>
-/// What the headers of a request to a gateway say about its call (<c>docs/traffic.md</c>). A route gets it as a parameter. Immutable.
+/// What the headers of a request to a gateway say about its call (<c>docs/reference/traffic.md</c>). A route gets it as a parameter.
+/// Immutable.
 /// </summary>
 public sealed class CallHeaders
 {

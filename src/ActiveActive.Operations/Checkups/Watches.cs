@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 
 namespace ActiveActive.Operations;
 
-/// <summary>The instruments that a process watches in itself. <c>docs/doctor.md</c> lists every kind.</summary>
+/// <summary>The instruments that a process watches in itself. <c>docs/reference/doctor.md</c> lists every kind.</summary>
 /// <remarks>What the sites' reports show already, such as parked events and groups without an owner, is not repeated here.</remarks>
 internal static class Watches
 {

@@ -5,7 +5,7 @@ using OpenTelemetry.Trace;
 
 namespace ActiveActive.Operations;
 
-/// <summary>Health checks, metrics and traces of a process (<c>docs/telemetry.md</c>).</summary>
+/// <summary>Health checks, metrics and traces of a process (<c>docs/reference/telemetry.md</c>).</summary>
 public static class OperationsTelemetry
 {
     /// <summary>Names the collector of traces, e.g. <c>http://collector:4317</c>.</summary>

@@ -41,7 +41,7 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
         var (shown, what) = (value.Length == 0 ? null : Secrets.Show(key, value), "plain text beyond loopback");
         if (IsAllowed(key)) problems.Warn(key, shown, $"{what}, as Tls:AllowPlainText permits. To fix it, {remedy}.");
         else if (isEnforced) problems.Add(key, shown, $"{what}: {remedy}, or add {key} to Tls:AllowPlainText.");
-        else problems.Warn(key, shown, $"{what}, which anybody on the network can read and change: {remedy} (docs/security.md).");
+        else problems.Warn(key, shown, $"{what}, which anybody on the network can read and change: {remedy} (docs/reference/security.md).");
     }
 
     /// <summary>Checks a URL against the rule; a malformed one is reported elsewhere.</summary>

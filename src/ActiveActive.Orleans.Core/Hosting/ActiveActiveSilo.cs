@@ -11,7 +11,7 @@ public static class ActiveActiveSilo
 {
     /// <summary>
     /// Adds a silo: Orleans with its site's membership and stores, replicated and strong state, and the link to the other site. It uses the
-    /// application's settings (<c>docs/configuration.md</c>). Without any, it runs as a single in-memory site.
+    /// application's settings (<c>docs/reference/configuration.md</c>). Without any, it runs as a single in-memory site.
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <param name="configure">Configures the silo, as with <c>UseOrleans</c>: start-up tasks, filters, storage, streams.</param>

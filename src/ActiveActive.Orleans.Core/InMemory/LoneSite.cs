@@ -49,6 +49,6 @@ internal sealed partial class LoneSite(
 
     [LoggerMessage(1, LogLevel.Warning,
         "No site is configured: running as the single site {Site}, with all state in memory until the process exits. Set Silo:Site and "
-        + "configure storage (docs/configuration.md)")]
+        + "configure storage (docs/reference/configuration.md)")]
     private partial void LogInMemory(SiteId site);
 }

@@ -22,7 +22,7 @@ internal sealed class StateViews
         {
             if (stores.ContainsValue(null))
                 Refuse(view, $"views need PostgreSQL, and site {settings.Site} has a store of another kind. If the other site is on "
-                    + "PostgreSQL, ask there, or again once it can answer (docs/views.md).");
+                    + "PostgreSQL, ask there, or again once it can answer (docs/reference/views.md).");
             else if (view.ProblemAmong(declared, states) is { } problem) Refuse(view, problem);
             else if (sources.For(view, 0) is null) Refuse(view, "the state is neither strong nor replicated: share it.");
             else _keepers[view.State] = [.. stores.Select(store => Keeper(view, store.Key, store.Value!, sources.For(view, store.Key)!))];

@@ -24,7 +24,7 @@ internal sealed partial class ViewUpkeep(
         where staleness > Worrying
         select new Concern(
             "ViewStale", view.Key, $"finds the view '{view.Key}' behind: {view.Value.Trouble ?? "it has many states to go through"}",
-            "it catches up by itself once the cause is gone; see docs/views.md", IsCurrent: true, staleness)).Concat(
+            "it catches up by itself once the cause is gone; see docs/reference/views.md", IsCurrent: true, staleness)).Concat(
         from view in _lags
         where ViewKeeper.HasStatesAside(view.Value.Trouble)
         select new Concern(

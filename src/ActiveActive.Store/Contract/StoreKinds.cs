@@ -25,7 +25,7 @@ internal static partial class StoreKinds
             Redis => $"is for Redis: {Packages.Remedy(Packages.Redis)}",
             Postgres => $"is for PostgreSQL: {Packages.Remedy(Packages.PostgreSql)}",
             _ => "names a store for which this program has no provider: begin it with redis://, rediss:// or postgres://, "
-                + "or add the provider (docs/providers.md)",
+                + "or add the provider (docs/reference/providers.md)",
         });
 
     [GeneratedRegex(@"^\s*(postgres(ql)?://|([a-z ]+=[^;]*;\s*)*(host|server)\s*=)", RegexOptions.IgnoreCase)]

@@ -38,6 +38,7 @@ internal sealed partial class ShopAccess(CallerAccess callers, ILogger<ShopAcces
     }
 
     [LoggerMessage(1, LogLevel.Warning,
-        "Anybody who reaches the shop may set prices and stock, and use any cart: set Callers:Issuer or Callers:Keys (docs/security.md)")]
+        "Anybody who reaches the shop may set prices and stock, and use any cart: set Callers:Issuer or Callers:Keys "
+        + "(docs/reference/security.md)")]
     private partial void LogOpen();
 }

@@ -107,7 +107,7 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         if (!await store.IsEmptyAsync(restored, cancellationToken).ConfigureAwait(false))
             throw new ConflictException(
                 $"the store of site {other} is not empty. A restore needs an empty installation: check the addresses. To give up what "
-                + "this one has, stop all silos, and empty every store, the hubs and the arbiter (docs/backup.md).");
+                + "this one has, stop all silos, and empty every store, the hubs and the arbiter (docs/reference/backup.md).");
     }
 
     /// <summary>A live installation's arbiter would take the restored store for its site's (O7).</summary>

@@ -8,10 +8,12 @@ using ActiveActive.Tests.Documentation.States;
 
 namespace ActiveActive.Tests.Documentation;
 
-/// <summary>The grains of the README and of <c>docs/state-api.md</c> are code of this project, and do what the pages say.</summary>
+/// <summary>
+/// The grains of the README and of <c>docs/reference/state-api.md</c> are code of this project, and do what the pages say.
+/// </summary>
 public sealed partial class StateApiTests
 {
-    private const string Page = "docs/state-api.md";
+    private const string Page = "docs/reference/state-api.md";
     private static readonly OperationId First = OperationId.Parse("first");
     private static readonly OperationId Second = OperationId.Parse("second");
 

@@ -17,7 +17,7 @@ using Shop.Contracts;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>What <c>docs/providers.md</c> promises to somebody who brings a store, a hub or an arbiter.</summary>
+/// <summary>What <c>docs/reference/providers.md</c> promises to somebody who brings a store, a hub or an arbiter.</summary>
 public sealed class NamedProviderTests
 {
     private const string Address = "http://127.0.0.1:1";

@@ -7,7 +7,7 @@ namespace ActiveActive.Tests.Transactions;
 
 /// <summary>
 /// Why the commit protocol is our own: Orleans' fails S10 in one healthy silo, whatever stores it. When this test is red, Orleans has
-/// changed, and the decision in docs/transactions.md is worth another look.
+/// changed, and the decision in docs/reference/transactions.md is worth another look.
 /// </summary>
 public sealed class OrleansProtocolTests
 {

@@ -17,12 +17,12 @@ namespace ActiveActive.Tests.Documentation;
 public sealed partial class GettingStartedTests(ShopSilo silo)
 {
     [Theory]
-    [InlineData("src/ActiveActive.Templates/activeactive/Ballots.cs", "getting-started.md", 0)]
-    [InlineData("src/ActiveActive.Templates/activeactive/Program.cs", "getting-started.md", 1)]
-    [InlineData("tests/TutorialGateway/Program.cs", "getting-started.md", 2)]
-    [InlineData("tests/ActiveActive.SiteTests/Documentation/GettingStartedSample.cs", "getting-started.md", 4)]
-    [InlineData("src/ActiveActive.Templates/activeactive/tests/BallotTests.cs", "testing.md", 0)]
-    [InlineData("tests/TutorialAppHost/Program.cs", "aspire.md", 1)]
+    [InlineData("src/ActiveActive.Templates/activeactive/Ballots.cs", "start/getting-started.md", 0)]
+    [InlineData("src/ActiveActive.Templates/activeactive/Program.cs", "start/getting-started.md", 1)]
+    [InlineData("tests/TutorialGateway/Program.cs", "start/getting-started.md", 2)]
+    [InlineData("tests/ActiveActive.SiteTests/Documentation/GettingStartedSample.cs", "start/getting-started.md", 4)]
+    [InlineData("src/ActiveActive.Templates/activeactive/tests/BallotTests.cs", "build/testing.md", 0)]
+    [InlineData("tests/TutorialAppHost/Program.cs", "reference/aspire.md", 1)]
     public async Task Sample_InTheDocument_IsTheOneCompiledHere(string file, string page, int place)
     {
         var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", page));
@@ -40,7 +40,7 @@ public sealed partial class GettingStartedTests(ShopSilo silo)
     [Fact]
     public async Task SiloSettings_InTheDocument_AreThoseOfTheTemplate()
     {
-        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "getting-started.md"));
+        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/start/getting-started.md"));
         var file = Path.Combine(Repository.Root, "src/ActiveActive.Templates/activeactive/appsettings.json");
 
         Assert.Equal(await File.ReadAllTextAsync(file), Settings().Match(document).Groups[1].Value);
@@ -49,7 +49,7 @@ public sealed partial class GettingStartedTests(ShopSilo silo)
     [Fact]
     public async Task ClientSettings_InTheDocument_AreAllThatAClientNeeds()
     {
-        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "getting-started.md"));
+        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/start/getting-started.md"));
         var builder = WebApplication.CreateSlimBuilder();
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Settings().Matches(document)[1].Groups[1].Value)));
         builder.Services.AddActiveActiveClient(builder.Configuration);

@@ -9,11 +9,11 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace ActiveActive.Tests.Documentation;
 
-/// <summary><c>docs/http.md</c> lists what a gateway serves, and nothing else.</summary>
+/// <summary><c>docs/reference/http.md</c> lists what a gateway serves, and nothing else.</summary>
 [Collection<OnShopGateway>]
 public sealed class HttpReferenceTests(ShopGateway shop)
 {
-    private const string Page = "docs/http.md";
+    private const string Page = "docs/reference/http.md";
 
     [Fact]
     public Task PublicRoutes_AllSwitchedOn_AreThoseOfThePage() => WithGatewayAsync(gateway => Manual.AssertRows(

@@ -13,11 +13,13 @@ using Shop.Grains;
 
 namespace ActiveActive.Tests.Documentation;
 
-/// <summary><c>docs/metrics.md</c> lists the instruments that the product creates, by the names that its exporter gives them.</summary>
+/// <summary>
+/// <c>docs/reference/metrics.md</c> lists the instruments that the product creates, by the names that its exporter gives them.
+/// </summary>
 [Collection<OnShopGateway>]
 public sealed partial class MetricsReferenceTests(ShopGateway shop)
 {
-    private const string Page = "docs/metrics.md";
+    private const string Page = "docs/reference/metrics.md";
 
     [Fact]
     public async Task Instruments_AsExported_AreThoseOfThePage()

@@ -4,7 +4,7 @@ using static ActiveActive.Tests.Strong.Retry;
 
 namespace ActiveActive.Tests.Testing;
 
-/// <summary>What <c>docs/testing.md</c> says of both sites in one test.</summary>
+/// <summary>What <c>docs/build/testing.md</c> says of both sites in one test.</summary>
 public sealed class TwoSitesTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

@@ -5,10 +5,12 @@ using ActiveActive.Tests.Architecture;
 
 namespace ActiveActive.Tests.Doctor;
 
-/// <summary>Every fault, limit and alert has a finding, and <c>docs/doctor.md</c> says which. A new one fails here until it has.</summary>
+/// <summary>
+/// Every fault, limit and alert has a finding, and <c>docs/reference/doctor.md</c> says which. A new one fails here until it has.
+/// </summary>
 public sealed partial class DoctorPageTests
 {
-    private static readonly string Page = Read("docs/doctor.md");
+    private static readonly string Page = Read("docs/reference/doctor.md");
 
     [Fact]
     public void Kinds_OnThePage_AreThoseOfTheCode()
@@ -31,11 +33,11 @@ public sealed partial class DoctorPageTests
         Enumerable.Range(1, 34).Select(n => $"F{n}").Union(All(Fault(), Read("docs/guarantees.md"))).Except(All(Fault(), Rows())));
 
     [Fact]
-    public void Alerts_EachHaveAFinding() => Assert.Empty(All(Alert(), Read("docs/alerts.md")).Except(All(Word(), Rows())));
+    public void Alerts_EachHaveAFinding() => Assert.Empty(All(Alert(), Read("docs/reference/alerts.md")).Except(All(Word(), Rows())));
 
     [Fact]
     public void Limits_OfTheConfiguration_EachHaveAFindingOrAReasonWhyNot() =>
-        Assert.Empty(All(Limit(), Read("docs/configuration.md")).Except(All(Limit(), Page)));
+        Assert.Empty(All(Limit(), Read("docs/reference/configuration.md")).Except(All(Limit(), Page)));
 
     private static string Rows() => string.Join('\n', Page.Split('\n').Where(line => KindOnPage().IsMatch(line)));
 

@@ -6,13 +6,13 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Tests.Documentation;
 
-/// <summary>The table of limits in <c>docs/sizing.md</c> has every limit, with the default that it really has.</summary>
+/// <summary>The table of limits in <c>docs/reference/sizing.md</c> has every limit, with the default that it really has.</summary>
 public sealed partial class LimitsTableTests
 {
     /// <summary>These only tune: nothing is refused or dropped beyond them.</summary>
     private static readonly string[] NoLimits = ["Replication:MaxClockAhead", "Replication:MaxMemoryAge", "SiteLink:MaxBatchBytes"];
 
-    private static readonly string[][] Table = Manual.Rows("docs/sizing.md", "Limits");
+    private static readonly string[][] Table = Manual.Rows("docs/reference/sizing.md", "Limits");
 
     [Fact]
     public void Limits_OfTheConfigurationAndOfTheWarnings_EachHaveARow() => Assert.Empty(
@@ -41,7 +41,8 @@ public sealed partial class LimitsTableTests
     [Fact]
     public void Findings_InTheTable_AreThoseOfTheDoctor()
     {
-        Assert.Empty(Table.SelectMany(row => Codes(row[5])).Except(Manual.Rows("docs/doctor.md").SelectMany(row => Codes(row[0]))));
+        Assert.Empty(Table.SelectMany(row => Codes(row[5]))
+            .Except(Manual.Rows("docs/reference/doctor.md").SelectMany(row => Codes(row[0]))));
         Assert.Equal(
             DataLimit.All.Select(limit => limit.Setting).Order(StringComparer.Ordinal),
             Table.Where(row => Codes(row[5]).Contains(DataLimit.Kind)).SelectMany(row => Codes(row[1])).Order(StringComparer.Ordinal));
@@ -51,7 +52,7 @@ public sealed partial class LimitsTableTests
     private static Dictionary<string, string> Configured()
     {
         var defaults = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var row in Manual.Rows("docs/configuration.md").Where(row => row.Length > 2))
+        foreach (var row in Manual.Rows("docs/reference/configuration.md").Where(row => row.Length > 2))
         {
             var values = row[1].Split(", ");
             foreach (var (i, key) in Codes(row[0]).Index()) defaults[key] = values[Math.Min(i, values.Length - 1)];

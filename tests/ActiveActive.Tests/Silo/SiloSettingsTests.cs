@@ -235,7 +235,7 @@ public sealed class SiloSettingsTests
     [Fact]
     public void Help_AndTheConfigurationPage_KnowTheSameKeys()
     {
-        var page = File.ReadAllText(Path.Combine(Architecture.Repository.Root, "docs", "configuration.md"));
+        var page = File.ReadAllText(Path.Combine(Architecture.Repository.Root, "docs/reference/configuration.md"));
         var keys = SiloSettings.Help.Keys.Select(k => k.Key).ToArray();
 
         Assert.True(keys.Length > 15, $"the help lists only {keys.Length} keys.");

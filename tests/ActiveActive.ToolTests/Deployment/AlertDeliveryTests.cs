@@ -65,7 +65,7 @@ public sealed class AlertDeliveryTests : IAsyncLifetime
         var page = await inbox.ReceivedAsync("page", "OwnershipMachineFailed");
         var ticket = await inbox.ReceivedAsync("ticket", "TrafficSiteNotServing");
 
-        Assert.Equal("docs/alerts.md#ownershipmachinefailed", (string?)page["annotations"]!["runbook"]);
+        Assert.Equal("docs/reference/alerts.md#ownershipmachinefailed", (string?)page["annotations"]!["runbook"]);
         Assert.Equal("b", (string?)ticket["labels"]!["activeactive_site"]);
         Assert.False(inbox.Told.ContainsKey(("ticket", "OwnershipMachineFailed")));
     }

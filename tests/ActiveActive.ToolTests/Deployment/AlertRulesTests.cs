@@ -22,7 +22,7 @@ public sealed partial class AlertRulesTests
 
     [Fact]
     public void Rules_AreTheOnesTheDocumentsName() =>
-        Assert.Equal(Names(AlertName()), Names(DocumentedName(), Path.Combine(Repository.Root, "docs", "alerts.md")));
+        Assert.Equal(Names(AlertName()), Names(DocumentedName(), Path.Combine(Repository.Root, "docs/reference/alerts.md")));
 
     [Fact]
     public void Rules_EachHaveACaseInWhichTheyFire() => Assert.Equal(Names(AlertName()), Names(FiringName()).Distinct());

@@ -67,7 +67,7 @@ public sealed class PowerDnsTests(ShopGateway shop) : IAsyncLifetime
             return;
         }
 
-        // The settings are those of docs/traffic.md.
+        // The settings are those of docs/reference/traffic.md.
         await File.WriteAllTextAsync(Path.Combine(_folder, "pdns.conf"), $"""
             launch=remote
             remote-connection-string=http:url=http://127.0.0.1:{gateway},timeout=60000

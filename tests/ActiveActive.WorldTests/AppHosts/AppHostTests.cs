@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.WorldTests.AppHosts;
 
-/// <summary>The app host of docs/aspire.md: Aspire starts every process, and no container.</summary>
+/// <summary>The app host of docs/reference/aspire.md: Aspire starts every process, and no container.</summary>
 public sealed class AppHostTests : IDisposable
 {
     private readonly string _folder = TestFolder.CreateForWorld();

@@ -7,7 +7,9 @@ using ActiveActive.WorldTests.Versions;
 
 namespace ActiveActive.WorldTests.Backup;
 
-/// <summary>A team moves a site to another kind of store as <c>docs/postgresql.md</c> says, while callers of both sites work.</summary>
+/// <summary>
+/// A team moves a site to another kind of store as <c>docs/reference/postgresql.md</c> says, while callers of both sites work.
+/// </summary>
 [Collection(AloneTests.Name)]
 public sealed class MovingSiteTests : IAsyncDisposable
 {

@@ -117,7 +117,7 @@ public sealed partial class CallTests(PortedWorld world)
     {
         var (_, outcome, message) = (await world.CallAsync("a", HttpMethod.Post, "desks/large/seats/all?count=100000")).Failure;
         var settings = await File.ReadAllTextAsync(
-            Path.Combine(Repository.Root, "docs", "configuration.md"), TestContext.Current.CancellationToken);
+            Path.Combine(Repository.Root, "docs/reference/configuration.md"), TestContext.Current.CancellationToken);
 
         Assert.Equal("not-applied", outcome);
         Assert.Contains(Setting().Match(message).Value is { Length: > 0 } named ? named : message, settings, StringComparison.Ordinal);

@@ -8,8 +8,8 @@ namespace ActiveActive.WorldTests.Replication;
 public sealed class HubChangeTests
 {
     /// <summary>
-    /// The procedure in <c>docs/configuration.md</c>: a hub's readers switch first, then its writers, one silo at a time, while both sites
-    /// keep writing.
+    /// The procedure in <c>docs/reference/configuration.md</c>: a hub's readers switch first, then its writers, one silo at a time, while
+    /// both sites keep writing.
     /// </summary>
     [Fact]
     public async Task Hubs_ChangedOverFromKafkaToAmqpUnderWrites_LoseNothing()

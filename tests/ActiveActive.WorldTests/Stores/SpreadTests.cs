@@ -5,7 +5,7 @@ using ActiveActive.WorldTests.Versions;
 
 namespace ActiveActive.WorldTests.Stores;
 
-/// <summary>G10, S20: a team empties a store as <c>docs/shards.md</c> says, while callers of both sites work.</summary>
+/// <summary>G10, S20: a team empties a store as <c>docs/reference/shards.md</c> says, while callers of both sites work.</summary>
 [Collection(AloneTests.Name)]
 public sealed class SpreadTests : IDisposable
 {

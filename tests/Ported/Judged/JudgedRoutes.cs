@@ -12,7 +12,7 @@ internal static class JudgedRoutes
 
     /// <summary>
     /// Maps registers, counters and sets that answer what the gateways' own test endpoints answer, so that <c>chaos</c> works on them as it
-    /// does on the shop's (docs/chaos.md).
+    /// does on the shop's (docs/contributing/chaos.md).
     /// </summary>
     public static void MapJudged(this RouteGroupBuilder routes)
     {

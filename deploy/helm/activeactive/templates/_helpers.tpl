@@ -78,7 +78,7 @@ site: {{ .Values.site }}
 {{- $root := index . 0 }}{{ $part := index . 1 -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-# Keeps the program from being PID 1, so that on a fatal error it exits with the code in docs/configuration.md.
+# Keeps the program from being PID 1, so that on a fatal error it exits with the code in docs/reference/configuration.md.
 shareProcessNamespace: true
 securityContext:
   runAsNonRoot: true

@@ -1,4 +1,4 @@
-{{/* Silo settings; see docs/configuration.md. */}}
+{{/* Silo settings; see docs/reference/configuration.md. */}}
 {{- define "activeactive.siloSettings" -}}
 Silo__Site: {{ .Values.site }}
 Silo__ClusterId: {{ .Values.site }}

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>A kind of arbiter besides etcd and the embedded one. See <c>docs/providers.md</c>.</summary>
+/// <summary>A kind of arbiter besides etcd and the embedded one. See <c>docs/reference/providers.md</c>.</summary>
 [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
 public interface IArbiterProvider
 {

@@ -14,7 +14,7 @@ namespace ActiveActive.Gateway.Admin.Doctor;
 /// <param name="Follows">Effects that end with it.</param>
 internal sealed record Finding(string What, DateTimeOffset? Since, string Remedy, IReadOnlyList<string> Follows)
 {
-    /// <summary>The stable names of the cause and then of each effect, as in <c>docs/doctor.md</c>.</summary>
+    /// <summary>The stable names of the cause and then of each effect, as in <c>docs/reference/doctor.md</c>.</summary>
     public IReadOnlyList<string> Kinds { get; init; } = [];
 
     /// <summary>Name of the drill that is the cause; null when none is.</summary>

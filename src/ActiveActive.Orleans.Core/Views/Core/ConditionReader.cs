@@ -20,7 +20,7 @@ internal sealed class ConditionReader(ViewJson json)
     public ViewFilter Read(LambdaExpression condition) => Read(condition.Body, condition.Parameters[0]);
 
     private static InvalidRequestException Refusal(Expression part, string why) =>
-        new("condition", $"a view cannot answer '{part}': {why}. See docs/views.md, or use SQL.");
+        new("condition", $"a view cannot answer '{part}': {why}. See docs/reference/views.md, or use SQL.");
 
     private static bool IsValue(Expression part)
     {

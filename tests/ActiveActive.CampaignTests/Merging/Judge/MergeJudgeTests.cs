@@ -4,8 +4,8 @@ using System.Globalization;
 namespace ActiveActive.Tests.Merging.Judge;
 
 /// <summary>
-/// G4, G6: random classes and histories merge as "How replicated state merges" in <c>docs/state-classes.md</c> says. The model was written
-/// from that page alone. <c>MERGE_JUDGE_CLASSES</c> sets how many classes are tried, and <c>MERGE_JUDGE_SEED</c> the first.
+/// G4, G6: random classes and histories merge as "How replicated state merges" in <c>docs/reference/state-classes.md</c> says. The model
+/// was written from that page alone. <c>MERGE_JUDGE_CLASSES</c> sets how many classes are tried, and <c>MERGE_JUDGE_SEED</c> the first.
 /// </summary>
 public sealed class MergeJudgeTests(ITestOutputHelper output)
 {

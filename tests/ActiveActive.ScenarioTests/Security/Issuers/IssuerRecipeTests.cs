@@ -5,8 +5,8 @@ using ActiveActive.Tests.Gateway;
 namespace ActiveActive.Tests.Security.Issuers;
 
 /// <summary>
-/// X3, X4: the settings in <c>docs/issuers.md</c>, with tokens whose claims are as each service documents them. No such service runs here:
-/// the issuer's host is replaced by a stand-in on loopback.
+/// X3, X4: the settings in <c>docs/reference/issuers.md</c>, with tokens whose claims are as each service documents them. No such service
+/// runs here: the issuer's host is replaced by a stand-in on loopback.
 /// </summary>
 [Collection<OnShopGateway>]
 public sealed partial class IssuerRecipeTests(ShopGateway shop) : IAsyncDisposable
@@ -123,7 +123,7 @@ public sealed partial class IssuerRecipeTests(ShopGateway shop) : IAsyncDisposab
 
     private async Task StartAsync(string heading)
     {
-        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs", "issuers.md"));
+        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs/reference/issuers.md"));
         var settings = page.SkipWhile(line => line != $"### {heading}").SkipWhile(line => line != "```").Skip(1)
             .TakeWhile(line => line != "```").ToArray();
         var paths = settings.Select(line => IssuerAddress().Match(line)).Where(found => found.Success)
