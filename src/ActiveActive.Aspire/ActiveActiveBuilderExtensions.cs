@@ -184,7 +184,9 @@ public static class ActiveActiveBuilderExtensions
             if (context.ExecutionContext.IsPublishMode) return;
             if (sites.Plan is not null)
                 foreach (var (key, value) in PlannedWorld.ClientSettings(sites.Planned($"gateway-{sites.Sites[0]}").Environment))
-                    context.EnvironmentVariables.TryAdd(key, value);
+                    // The site is only a default, which a later WithEnvironment may replace under either name.
+                    if (context.EnvironmentVariables.TryAdd(key, value) && key != "Gateway__Site")
+                        context.EnvironmentVariables.TryAdd($"ActiveActive__{key}", value);
             var number = 0;
             foreach (var site in sites.Sites)
                 foreach (var (index, door) in sites.Doors(site).Index())

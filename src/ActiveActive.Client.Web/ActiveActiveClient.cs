@@ -50,10 +50,11 @@ public static class ActiveActiveClient
 
     /// <returns>The warnings.</returns>
     private static IReadOnlyList<ConfigurationProblem> Configure(
-        MultiClusterClientOptions options, IServiceCollection services, IConfiguration configuration,
+        MultiClusterClientOptions options, IServiceCollection services, IConfiguration application,
         Action<SiteId, IClientBuilder>? connect)
     {
         var problems = new ConfigurationProblems();
+        var configuration = new SettingsView(application, problems);
         if (services.Any(service => service.ServiceType == typeof(ILocalSiloDetails)))
             problems.AddWrongKey("AddActiveActiveClient", "this application is a silo, and has an IGrainFactory: remove the call.");
         else if (services.Any(service => service.ServiceType == typeof(IGrainReferenceRuntime)))
@@ -61,6 +62,7 @@ public static class ActiveActiveClient
         var gateway = OptionsSection.Bind<GatewayOptions>(configuration, "Gateway", problems);
         var tls = TlsSettings.Read(configuration, ServiceRoles.Client, problems);
         var clusters = ClusterSettings.ReadAll(configuration, gateway, tls, areListed: connect is null, problems);
+        configuration.RefuseUnknownSections(problems);
         problems.ThrowIfAny();
         options.AddClusters(gateway, clusters, connect, OperationsTelemetry.AreTraced(configuration));
         options.MayWait = request => !TransactionCalls.HoldsLocks(request);

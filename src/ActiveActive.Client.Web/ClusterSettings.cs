@@ -46,7 +46,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
     /// <param name="areListed">Whether silos are found in the clusters' membership databases.</param>
     /// <param name="problems">Collects the problems; if there are any, do not use the result.</param>
     public static Dictionary<SiteId, ClusterSettings> ReadAll(
-        IConfiguration configuration, GatewayOptions gateway, TlsSettings tls, bool areListed, ConfigurationProblems problems)
+        SettingsView configuration, GatewayOptions gateway, TlsSettings tls, bool areListed, ConfigurationProblems problems)
     {
         problems.Require(SiteId.TryParse(gateway.Site, out var home), "Gateway:Site", gateway.Site, $"id of the own site, {SiteRule}");
         problems.Require(IsName(gateway.ServiceId), "Gateway:ServiceId", gateway.ServiceId, NameRule);
@@ -56,6 +56,10 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
         foreach (var section in configuration.GetSection("Clusters").GetChildren())
         {
             var options = OptionsSection.Bind<ClusterOptions>(configuration, section.Path, problems);
+            // An entry with none of our keys is the application's. An empty one names a site.
+            var isEmpty = string.IsNullOrEmpty(section.Value) && !section.GetChildren().Any();
+            if (!isEmpty && !configuration.IsPrefixed(section.Path) && !configuration.Has<ClusterOptions>(section.Path)) continue;
+
             // Environment variables may be upper case; site ids never are.
             var isSite = SiteId.TryParse(section.Key.ToLowerInvariant(), out var site);
             names.Add(isSite ? site.Value : section.Key);

@@ -166,25 +166,31 @@ public sealed class TestSite
     /// <summary>The settings of one silo.</summary>
     internal SiloSettings ReadSettings(int silo) => SiloSettings.Read(Configure(new ConfigurationBuilder(), silo).Build(), _memory);
 
-    private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo) =>
-        configuration.AddInMemoryCollection(new Dictionary<string, string?>
+    private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo)
+    {
+        var given = new ConfigurationBuilder().AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings).Build();
+        var defaults = new Dictionary<string, string?>(LongTimeouts(given))
         {
             ["Silo:Name"] = _names[silo], ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
             // The default sets 18 MB aside in each silo.
             ["Silo:RememberedPlaces"] = "10000",
-        }).AddInMemoryCollection(LongTimeouts()).AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
+        };
+
+        // The silo would warn that such a default is overridden.
+        return configuration.AddInMemoryCollection(defaults.Where(one => string.IsNullOrWhiteSpace(given[$"ActiveActive:{one.Key}"])))
+            .AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
+    }
 
     /// <summary>A silo that is merely slow on a busy machine must not count as dead. The others must stay below that of a call.</summary>
-    private Dictionary<string, string?> LongTimeouts()
+    private Dictionary<string, string?> LongTimeouts(IConfiguration given)
     {
         const string OfCalls = "Silo:ResponseTimeout";
         if (_options.LikeProduction) return [];
 
-        var given = new ConfigurationBuilder().AddInMemoryCollection([new(OfCalls, "00:01:00")])
-            .AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings).Build();
+        var written = given[$"ActiveActive:{OfCalls}"] is { Length: > 0 } prefixed ? prefixed : given[OfCalls] ?? "00:01:00";
 
-        // The silo reports what is wrong with them.
-        var call = OptionsSection.Bind<Silo.SiloOptions>(given, "Silo", new()).ResponseTimeout;
+        // The silo reports what is wrong with it.
+        var call = Duration.TryParse(written, out var duration) ? duration : new Silo.SiloOptions().ResponseTimeout;
         var third = $"{TimeSpan.FromSeconds(Math.Clamp(call.TotalSeconds / 3, 0.2, 20))}";
         return new() { [OfCalls] = $"{call}", ["Membership:ProbeTimeout"] = third, ["Store:CommandTimeout"] = third };
     }

@@ -30,7 +30,7 @@ internal sealed record CallerSettings(
 
     public static CallerSettings Read(IConfiguration configuration, GatewayOptions gateway, ConfigurationProblems problems)
     {
-        var options = OptionsSection.BindIfOurs<CallerOptions>(configuration, "Callers", problems);
+        var options = OptionsSection.Bind<CallerOptions>(configuration, "Callers", problems);
         var proxies = new List<IPNetwork>();
         foreach (var text in gateway.TrustedProxies.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
             if (problems.Require(

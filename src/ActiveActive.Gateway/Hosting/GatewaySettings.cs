@@ -76,12 +76,13 @@ internal sealed record GatewaySettings
     public required CallerSettings Callers { get; init; }
 
     /// <summary>Reads the settings.</summary>
-    /// <param name="configuration">The root.</param>
+    /// <param name="application">The application's configuration.</param>
     /// <param name="areListed">Whether silos are found in the clusters' membership databases.</param>
     /// <exception cref="ConfigurationException">They are invalid; all problems are listed.</exception>
-    public static GatewaySettings Read(IConfiguration configuration, bool areListed = true)
+    public static GatewaySettings Read(IConfiguration application, bool areListed = true)
     {
         var problems = new ConfigurationProblems();
+        var configuration = new SettingsView(application, problems);
         var gateway = OptionsSection.Bind<GatewayOptions>(configuration, "Gateway", problems);
         var world = OptionsSection.Bind<WorldOptions>(configuration, "World", problems);
         var testing = OptionsSection.Bind<TestingOptions>(configuration, "Testing", problems);
@@ -95,6 +96,7 @@ internal sealed record GatewaySettings
         var made = DrillSettings.Read(drills, parsed?.Sites, problems);
         var certificates = GatewayTls.Read(gateway, dns, world, tls, problems);
         var operators = OperatorSettings.Read(configuration, problems);
+        configuration.RefuseUnknownSections(problems);
         problems.ThrowIfAny();
         return parsed! with { Dns = names, Drills = made, Tls = certificates, Operators = operators, Warnings = problems.Warnings };
     }

@@ -18,6 +18,9 @@ public sealed class ConfigurationProblems
     /// <summary>Settings that work but are probably unintended, in the order found.</summary>
     public IReadOnlyList<ConfigurationProblem> Warnings => _warnings;
 
+    /// <summary>A key as it was written, from the name that readers know it by.</summary>
+    internal Func<string, string> Spelling { get; set; } = key => key;
+
     /// <summary>Notes a problem.</summary>
     /// <param name="key">The key as configured.</param>
     /// <param name="value">Its value; null or empty when it is not set. Not for secrets.</param>
@@ -51,12 +54,20 @@ public sealed class ConfigurationProblems
         if (_problems.Count > 0) throw new ConfigurationException(_problems);
     }
 
+    /// <summary>Warns of a key that is passed over, under exactly this name. Its value is not shown.</summary>
+    internal void WarnOfKey(string key, string remedy)
+    {
+        var warning = new ConfigurationProblem(key, null, remedy) { IsKeyWrong = true };
+        if (!_warnings.Contains(warning)) _warnings.Add(warning);
+    }
+
     private static string? Text(object? value) =>
         Convert.ToString(value, CultureInfo.InvariantCulture) is { Length: > 0 } text ? text : null;
 
-    private static void Add(List<ConfigurationProblem> list, ConfigurationProblem problem)
+    private void Add(List<ConfigurationProblem> list, ConfigurationProblem problem)
     {
-        if (!list.Exists(p => p.Key == problem.Key)) list.Add(problem);
+        var key = Spelling(problem.Key);
+        if (!list.Exists(p => p.Key == key)) list.Add(problem with { Key = key });
     }
 }
 

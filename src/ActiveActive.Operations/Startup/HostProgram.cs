@@ -53,6 +53,7 @@ public static class HostProgram
         }
 
         string[] sections = [.. help.Keys.Select(k => k.Key.Split(':')[0]).Distinct(StringComparer.OrdinalIgnoreCase)];
+        if (sections.Contains("Silo") || sections.Contains("Gateway")) sections = [.. sections, SettingsView.Root];
         using var process = new HostRun(help.Program, sections, Console.Error);
         try
         {

@@ -23,21 +23,8 @@ public static class OptionsSection
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var options = new T();
-        Bind(configuration.GetSection(section), options, problems);
+        Bind(configuration is SettingsView view ? view.Ours<T>(section, problems) : configuration.GetSection(section), options, problems);
         return options;
-    }
-
-    /// <summary>
-    /// Binds a section whose name the application may already use. One with none of our keys, and no near miss, is left to it.
-    /// </summary>
-    internal static T BindIfOurs<T>(IConfiguration configuration, string section, ConfigurationProblems problems) where T : new()
-    {
-        var (known, given) = (Properties(typeof(T)), configuration.GetSection(section).GetChildren().ToArray());
-        if (given.Any(child => known.ContainsKey(child.Key) || NearestName.Find(child.Key, known.Keys) is not null))
-            return Bind<T>(configuration, section, problems);
-        if (configuration.GetSection(section).Exists())
-            problems.Warn(section, Secrets.NotShown, $"is left to the application: it has none of {string.Join(", ", known.Keys)}.");
-        return new T();
     }
 
     /// <summary>Binds a section to existing options.</summary>

@@ -13,7 +13,7 @@ internal static class SectionBinder
         {
             if (!properties.TryGetValue(child.Key, out var property))
             {
-                problems.AddWrongKey(child.Path, NoSuchKey(child, properties.Keys));
+                problems.AddWrongKey(child.Path, NoSuchKey(child, problems.Spelling(child.Path), properties.Keys));
                 continue;
             }
 
@@ -22,9 +22,9 @@ internal static class SectionBinder
         }
     }
 
-    private static string NoSuchKey(IConfigurationSection child, IReadOnlyCollection<string> known)
+    private static string NoSuchKey(IConfigurationSection child, string path, IReadOnlyCollection<string> known)
     {
-        var prefix = child.Path[..^child.Key.Length];
+        var prefix = path[..^child.Key.Length];
         return NearestName.Find(child.Key, known) is { } near
             ? $"there is no such key; did you mean {prefix}{near}?"
             : $"there is no such key; valid keys: {string.Join(", ", known)}.";

@@ -52,5 +52,6 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
     }
 
     private bool IsAllowed(string key) => _allowed.Any(entry =>
-        entry.Equals("true", StringComparison.OrdinalIgnoreCase) || $"{key}:".StartsWith($"{entry}:", StringComparison.OrdinalIgnoreCase));
+        entry.Equals("true", StringComparison.OrdinalIgnoreCase) || $"{key}:".StartsWith($"{entry}:", StringComparison.OrdinalIgnoreCase)
+        || $"{SettingsView.Prefix}{key}:".StartsWith($"{entry}:", StringComparison.OrdinalIgnoreCase));
 }

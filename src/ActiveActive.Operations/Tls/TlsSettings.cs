@@ -29,7 +29,7 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
     /// <param name="problems">Receives what is wrong, also from <see cref="Rule"/>.</param>
     public static TlsSettings Read(IConfiguration configuration, ServiceRoles role, ConfigurationProblems problems)
     {
-        var section = OptionsSection.BindIfOurs<TlsSection>(configuration, "Tls", problems);
+        var section = OptionsSection.Bind<TlsSection>(configuration, "Tls", problems);
         var hasFiles = section is not { CertificateFile: "", PrivateKeyFile: "", AuthorityFile: "" };
         var rule = new PlainTextRule(isEnforced: hasFiles || section.AllowPlainText.Length > 0, section.AllowPlainText, problems);
         var isWhole = hasFiles

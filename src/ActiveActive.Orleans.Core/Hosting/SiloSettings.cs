@@ -110,12 +110,13 @@ public sealed record SiloSettings(
     /// <exception cref="ConfigurationException">They are invalid; all problems are listed.</exception>
     public static SiloSettings Read(IConfiguration configuration) => Read(configuration, null);
 
-    /// <param name="configuration">The settings.</param>
+    /// <param name="application">The application's configuration.</param>
     /// <param name="memory">Replaces the servers they would name; null for none.</param>
     /// <param name="mayHaveMembers">Whether the application may still configure its own membership provider.</param>
-    internal static SiloSettings Read(IConfiguration configuration, InMemorySite? memory, bool mayHaveMembers = false)
+    internal static SiloSettings Read(IConfiguration application, InMemorySite? memory, bool mayHaveMembers = false)
     {
         var problems = new ConfigurationProblems();
+        var configuration = new SettingsView(application, problems);
         var silo = OptionsSection.Bind<SiloOptions>(configuration, "Silo", problems);
         var membership = OptionsSection.Bind<MembershipOptions>(configuration, "Membership", problems);
         var store = OptionsSection.Bind<StoreOptions>(configuration, "Store", problems);
@@ -124,12 +125,13 @@ public sealed record SiloSettings(
         var far = OptionsSection.Bind<FarSiteSection>(configuration, "FarSite", problems);
         var replication = OptionsSection.Bind<ReplicationSection>(configuration, "Replication", problems);
         var streams = OptionsSection.Bind<StreamsSection>(configuration, "Streams", problems);
-        var sharing = OptionsSection.BindIfOurs<SharingOptions>(configuration, "Sharing", problems);
+        var sharing = OptionsSection.Bind<SharingOptions>(configuration, "Sharing", problems);
         var faults = OptionsSection.Bind<FaultOptions>(configuration, "Faults", problems);
         var tls = TlsSettings.Read(configuration, ServiceRoles.Silo, problems);
 
         // The link validates its own values; this only finds what a binder silently ignores.
         var link = OptionsSection.Bind<SiteLinkOptions>(configuration, "SiteLink", problems);
+        configuration.RefuseUnknownSections(problems);
 
         memory?.FillIn(silo, store);
         silo.FillIn();
@@ -173,7 +175,7 @@ public sealed record SiloSettings(
     }
 
     /// <summary>An unchanged application has calls as long as Orleans allows, and all of its grains may save at a stop.</summary>
-    private static void FillInTimeouts(IConfiguration configuration, SharingOptions sharing, SiloOptions silo, StrongSection strong)
+    private static void FillInTimeouts(SettingsView configuration, SharingOptions sharing, SiloOptions silo, StrongSection strong)
     {
         // Only part of the host's shutdown timeout: connections and the site link need time too.
         if (!IsUnset("Silo:ShutdownTimeout")) strong.HandOverTimeout = silo.ShutdownTimeout / 2;

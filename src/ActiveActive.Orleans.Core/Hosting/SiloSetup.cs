@@ -89,7 +89,7 @@ internal static class SiloSetup
 
     private static void AddSiteLink(WebApplicationBuilder builder, SiloSettings settings)
     {
-        var section = builder.Configuration.GetSection("SiteLink");
+        var section = new SettingsView(builder.Configuration).Ours<SiteLinkOptions>("SiteLink", new());
         builder.Services.AddSiteLink(section, link =>
         {
             (link.Site, link.Name) = (settings.Silo.Site, settings.Silo.Name);

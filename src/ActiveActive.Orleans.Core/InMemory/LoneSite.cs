@@ -1,4 +1,6 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Operations;
+using ActiveActive.SiteLink;
 
 namespace ActiveActive.Silo.InMemory;
 
@@ -12,12 +14,15 @@ internal sealed partial class LoneSite(
 {
     private static readonly SiteId Id = SiteId.Parse("a");
 
-    /// <summary>Sections that configure a site or its storage.</summary>
-    private static readonly string[] Sections =
-        ["Silo:Site", "Silo:ClusterId", "Membership", "Store", "Arbiter", "Replication", "SiteLink", "Streams:Hub"];
-
-    /// <summary>Whether no site setting is given.</summary>
-    public static bool IsMeant(IConfiguration configuration) => !Sections.Any(section => configuration.GetSection(section).Exists());
+    /// <summary>Whether no setting of a site or its storage is given.</summary>
+    public static bool IsMeant(IConfiguration application)
+    {
+        var settings = new SettingsView(application);
+        return (settings["Silo:Site"] ?? settings["Silo:ClusterId"] ?? settings["Streams:Hub"]) is null
+            && !settings.Has<MembershipOptions>("Membership") && !settings.Has<StoreOptions>("Store")
+            && !settings.Has<ArbiterOptions>("Arbiter") && !settings.Has<ReplicationSection>("Replication")
+            && !settings.Has<SiteLinkOptions>("SiteLink");
+    }
 
     /// <summary>Creates one.</summary>
     /// <param name="services">Get its start and stop.</param>

@@ -12,7 +12,10 @@ internal static class OperatorRun
     /// <exception cref="WorldException">It is refused; the message says why.</exception>
     public static Task CreateGroupsAsync(WorldPlan plan, CancellationToken cancellationToken) =>
         RunAsync("the creation of the groups of strong state", plan,
-            ["create", "--partitions", plan.Options.SiloSettings.GetValueOrDefault("Replication:Partitions", "64")], cancellationToken);
+        [
+            "create", "--partitions", plan.Options.SiloSettings.GetValueOrDefault("ActiveActive:Replication:Partitions")
+                ?? plan.Options.SiloSettings.GetValueOrDefault("Replication:Partitions", "64"),
+        ], cancellationToken);
 
     /// <summary>Restores a backup to site a of a world in which no silo runs yet.</summary>
     /// <exception cref="WorldException">It is refused; the message says why.</exception>

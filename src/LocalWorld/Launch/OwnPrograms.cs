@@ -18,6 +18,10 @@ internal static class OwnPrograms
             ProcessRole.Gateway => plan.Options.GatewayProgram,
             _ => null,
         };
+        var given = process.Role == ProcessRole.Silo ? plan.Options.SiloSettings : plan.Options.GatewaySettings;
+        var isOwn = program is not null || (plan.Options.OnlyPlanned && process.Role is ProcessRole.Silo or ProcessRole.Gateway);
+        if (isOwn && PrefixedSettings.AreReadBy(program))
+            process = process with { Environment = PrefixedSettings.Of(process.Environment, given) };
         if (program is null) return process;
         var settings = FilesOf(Path.GetFullPath(program), Environment.CurrentDirectory);
         // Without a prefix it wins over an address in appsettings.json, which the silos cannot share.

@@ -25,7 +25,8 @@ internal static class SettingsFiles
     public static void WriteClient(WorldFolder folder, ProcessSpec gateway)
     {
         var script = folder.ClientOf(gateway.Site);
-        Write(script + ".env", PlannedWorld.ClientSettings(gateway.Environment));
+        var settings = PlannedWorld.ClientSettings(gateway.Environment).ToDictionary();
+        Write(script + ".env", PrefixedSettings.Of(settings, new Dictionary<string, string>()));
         Write(script, Private | UnixFileMode.UserExecute, [Script]);
     }
 

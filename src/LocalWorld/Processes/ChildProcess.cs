@@ -58,6 +58,11 @@ internal sealed class ChildProcess : IDisposable
     public static ChildProcess Start(ProcessSpec spec, string runId, RotatingLog log)
     {
         var start = StartInfo(spec.FileName, spec.Arguments);
+        // Where the world's settings have the prefix, such variables are the program's own.
+        if (spec.Environment.ContainsKey($"{PrefixedSettings.Prefix}Store__ConnectionString"))
+            foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())
+                if (((string)variable.Key).ToUpperInvariant().Split("__") is ["STORE" or "MEMBERSHIP", _])
+                    start.Environment[(string)variable.Key] = (string?)variable.Value;
         foreach (var (key, value) in spec.Environment) start.Environment[key] = value;
         start.Environment[RunMarker.Variable] = runId;
 
@@ -99,7 +104,8 @@ internal sealed class ChildProcess : IDisposable
 
         // Settings meant for another silo must not leak into ours.
         foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())
-            if (OwnSections.Any(s => ((string)variable.Key).StartsWith(s, StringComparison.OrdinalIgnoreCase)))
+            if (OwnSections.Concat(OwnSections.Select(s => PrefixedSettings.Prefix + s))
+                .Any(s => ((string)variable.Key).StartsWith(s, StringComparison.OrdinalIgnoreCase)))
                 start.Environment.Remove((string)variable.Key);
         foreach (var (key, value) in ManyOnOneMachine) start.Environment.TryAdd(key, value);
         return start;

@@ -107,7 +107,8 @@ internal sealed class OwnershipAccess
     /// <summary>The service that is meant.</summary>
     /// <param name="recorded">That of the arbiter or of a backup; null if there is none.</param>
     public string ServiceOr(string? recorded) => ServiceId ?? recorded
-        ?? (Environment("Silo__ServiceId") is { Length: > 0 } ofSilos ? ofSilos
+        ?? (Environment("ActiveActive__Silo__ServiceId") is { Length: > 0 } prefixed ? prefixed
+            : Environment("Silo__ServiceId") is { Length: > 0 } ofSilos ? ofSilos
             : (Stores.Count == 0 || World.IsNamed ? World.TryReadWorld() : null) is { ServiceId.Length: > 0 } world ? world.ServiceId
             : "shop");
 

@@ -40,7 +40,7 @@ public sealed class AppHostModelTests : IDisposable
         var (east, west) = (await EnvironmentAsync("shop-east-1"), await EnvironmentAsync("shop-west-1"));
         Assert.Equal(west["SiteLink__ListenUrl"], east["SiteLink__Peers__west__0"]);
         Assert.Contains("SiteLink__Peers__north__0", east.Keys);
-        const string Group = "Replication__Hubs__north__ConsumerGroup";
+        const string Group = "ActiveActive__Replication__Hubs__north__ConsumerGroup";
         Assert.NotEqual(east[Group], west[Group]);
         Assert.Contains(east[Group], await ArgumentsAsync("shop-hub-north"));
         Assert.Equal(
@@ -204,8 +204,8 @@ public sealed class AppHostModelTests : IDisposable
         await StartAsync();
 
         var (a, b) = (await EnvironmentAsync("shop-a-1"), await EnvironmentAsync("shop-b-1"));
-        Assert.StartsWith("127.0.0.1:", (string)a["Store__ConnectionString"], StringComparison.Ordinal);
-        Assert.Equal(Endpoint("shop-store-b", "tcp").Port, new Uri((string)b["Store__ConnectionString"]).Port);
+        Assert.StartsWith("127.0.0.1:", (string)a["ActiveActive__Store__ConnectionString"], StringComparison.Ordinal);
+        Assert.Equal(Endpoint("shop-store-b", "tcp").Port, new Uri((string)b["ActiveActive__Store__ConnectionString"]).Port);
         Assert.Contains("postgres://", await PlanAsync(store: null), StringComparison.Ordinal);
         var refused = await Assert.ThrowsAsync<DistributedApplicationException>(
             () => PlanAsync(store: "redis"));

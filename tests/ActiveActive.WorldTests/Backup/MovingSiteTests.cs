@@ -79,7 +79,7 @@ public sealed class MovingSiteTests : IAsyncDisposable
         using var told = new StringWriter();
         string[] command = ["move-store", "--world", world.Data, "--site", "a", "--store", $"a={from}", "--to", "$NEW"];
         Assert.True(await OperatorProgram.RunAsync(command, told, told, name => name == "NEW" ? to : null, default) == 0, told.ToString());
-        Start(world, "a-1", $"Store__ConnectionString={to}");
+        Start(world, "a-1", $"ActiveActive__Store__ConnectionString={to}");
         await InSyncAsync(access);
         // An idle group names the old store until its holder next asks for it.
         await ClientAsync(world, "verify", "--wait", "180");

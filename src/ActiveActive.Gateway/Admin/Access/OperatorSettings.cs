@@ -22,7 +22,7 @@ internal sealed record OperatorSettings(
 
     public static OperatorSettings Read(IConfiguration configuration, ConfigurationProblems problems)
     {
-        var options = OptionsSection.BindIfOurs<OperatorOptions>(configuration, "Operators", problems);
+        var options = OptionsSection.Bind<OperatorOptions>(configuration, "Operators", problems);
         var keys = new List<OperatorKey>();
         foreach (var (name, named) in options.Keys)
         {
