@@ -19,8 +19,8 @@ public sealed partial class GettingStartedTests(ShopSilo silo)
     [Theory]
     [InlineData("src/ActiveActive.Templates/activeactive/Ballots.cs", "start/getting-started.md", 0)]
     [InlineData("src/ActiveActive.Templates/activeactive/Program.cs", "start/getting-started.md", 1)]
-    [InlineData("tests/TutorialGateway/Program.cs", "start/getting-started.md", 2)]
-    [InlineData("tests/ActiveActive.SiteTests/Documentation/GettingStartedSample.cs", "start/getting-started.md", 4)]
+    [InlineData("tests/TutorialGateway/Program.cs", "reference/callers.md", 0)]
+    [InlineData("tests/ActiveActive.SiteTests/Documentation/GettingStartedSample.cs", "reference/callers.md", 2)]
     [InlineData("src/ActiveActive.Templates/activeactive/tests/BallotTests.cs", "build/testing.md", 0)]
     [InlineData("tests/TutorialAppHost/Program.cs", "reference/aspire.md", 1)]
     public async Task Sample_InTheDocument_IsTheOneCompiledHere(string file, string page, int place)
@@ -49,9 +49,9 @@ public sealed partial class GettingStartedTests(ShopSilo silo)
     [Fact]
     public async Task ClientSettings_InTheDocument_AreAllThatAClientNeeds()
     {
-        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/start/getting-started.md"));
+        var document = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/reference/callers.md"));
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Settings().Matches(document)[1].Groups[1].Value)));
+        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(Settings().Match(document).Groups[1].Value)));
         builder.Services.AddActiveActiveClient(builder.Configuration);
         await using var app = builder.Build();
 

@@ -18,11 +18,13 @@ public sealed partial class CrossReferenceTests
     }
 
     [Fact]
-    public void Pages_OfTheManual_AreAllInTheReadmesTable()
+    public void Pages_OfTheManual_AreAllInItsIndex()
     {
-        var listed = Manual.Rows("README.md", "Where to look").SelectMany(row => Link().Matches(row[0])).Select(m => m.Groups[1].Value);
+        var listed = Manual.Rows("docs/README.md").SelectMany(row => Link().Matches(row[0])).Select(m => $"docs/{m.Groups[1].Value}");
 
-        AssertNone("README.md does not list", Manual.Files("*.md", "docs").Except(listed).Except(["docs/package/README.md"]));
+        AssertNone(
+            "docs/README.md does not list",
+            Manual.Files("*.md", "docs").Except(listed).Except(["docs/README.md", "docs/package/README.md"]));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace ActiveActive.WorldTests.Replication;
 public sealed class HubChangeTests
 {
     /// <summary>
-    /// The procedure in <c>docs/reference/configuration.md</c>: a hub's readers switch first, then its writers, one silo at a time, while
+    /// The procedure in <c>docs/reference/hubs.md</c>: a hub's readers switch first, then its writers, one silo at a time, while
     /// both sites keep writing.
     /// </summary>
     [Fact]
