@@ -41,11 +41,11 @@ public sealed partial class LimitsTableTests
     [Fact]
     public void Findings_InTheTable_AreThoseOfTheDoctor()
     {
-        Assert.Empty(Table.SelectMany(row => Codes(row[5]))
+        Assert.Empty(Table.SelectMany(row => Codes(row[4]))
             .Except(Manual.Rows("docs/reference/doctor.md").SelectMany(row => Codes(row[0]))));
         Assert.Equal(
             DataLimit.All.Select(limit => limit.Setting).Order(StringComparer.Ordinal),
-            Table.Where(row => Codes(row[5]).Contains(DataLimit.Kind)).SelectMany(row => Codes(row[1])).Order(StringComparer.Ordinal));
+            Table.Where(row => Codes(row[4]).Contains(DataLimit.Kind)).SelectMany(row => Codes(row[1])).Order(StringComparer.Ordinal));
     }
 
     /// <summary>The defaults by setting. A row may have several of both.</summary>

@@ -2,7 +2,7 @@ using ActiveActive.WorldTests.Harness;
 
 namespace ActiveActive.WorldTests.Worlds;
 
-/// <summary>The application of the tutorial and the gateway of docs/reference/callers.md in two sites. They know nothing of the shop.</summary>
+/// <summary>The tutorial's application and the gateway of docs/reference/callers.md in two sites. They know nothing of the shop.</summary>
 public sealed class OwnGatewayTests(OwnGatewayTests.World world) : IClassFixture<OwnGatewayTests.World>
 {
     [Fact]
