@@ -5,6 +5,7 @@ using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Metadata;
 using Orleans.Runtime;
@@ -90,8 +91,8 @@ public static class ReplicatedStateHostingExtensions
         foreach (var peer in peers)
         {
             var name = ReplicationStreams.ReaderName(peer);
-            builder.Services.AddKeyedSingleton<ICheckpointStore>(
-                name, (provider, _) => new InboxCheckpoints(provider.GetRequiredService<ReplicationRuntime>(), peer));
+            builder.Services.AddKeyedSingleton<ICheckpointStore>(name, (provider, _) => new InboxCheckpoints(
+                provider.GetRequiredService<ReplicationRuntime>(), peer, provider.GetRequiredService<ILogger<InboxCheckpoints>>()));
             builder.Services.AddKeyedSingleton<IHubFailurePolicy>(
                 name, (provider, _) => new HubFailurePolicy(provider.GetRequiredService<ReplicationRuntime>(), peer));
             AddHub(builder, name, (hub, options) =>

@@ -1,5 +1,6 @@
 using ActiveActive.EventHubs;
 using ActiveActive.Protocol.Replication;
+using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Replication;
 
@@ -119,14 +120,29 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 }
 
 /// <summary>Where to resume in a peer's hub: after what <see cref="AppliedProgress"/> has recorded as applied in the local store.</summary>
-internal sealed class InboxCheckpoints(ReplicationRuntime runtime, SiteId origin) : ICheckpointStore
+internal sealed partial class InboxCheckpoints(ReplicationRuntime runtime, SiteId origin, ILogger logger) : ICheckpointStore
 {
-    public async ValueTask<long?> ReadAsync(HubPartition partition, CancellationToken cancellationToken) =>
-        await runtime.Store.Inbox.ReadHubCheckpointAsync(partition.Partition, origin, partition.Hub.Value, cancellationToken);
+    /// <summary>
+    /// A checkpoint in another life of the hub is all that shows a loss to a reader that was not running at the time. Whatever followed it
+    /// there is gone, so the state is requested.
+    /// </summary>
+    public async ValueTask<long?> ReadAsync(HubPartition partition, CancellationToken cancellationToken)
+    {
+        if (await runtime.Store.Inbox.ReadAnyHubCheckpointAsync(partition.Partition, origin, cancellationToken) is not { } found)
+            return null;
+        if (found.Hub == partition.Hub.Value) return found.Offset;
+        LogOtherHub(logger, origin, partition, found.Hub);
+        await HubFailurePolicy.AskForStateAsync(runtime, origin, partition.Partition, cancellationToken);
+        return null;
+    }
 
     public async ValueTask AdvanceAsync(HubPartition partition, long appliedOffset, CancellationToken cancellationToken) =>
         await runtime.Store.Inbox.AdvanceHubCheckpointAsync(
             partition.Partition, origin, partition.Hub.Value, appliedOffset, cancellationToken);
+
+    [LoggerMessage(LogLevel.Warning,
+        "site {Origin}: {Partition} was last read in the hub {Before}; events may be missing, so its state will be requested")]
+    private static partial void LogOtherHub(ILogger logger, SiteId origin, HubPartition partition, string before);
 }
 
 /// <summary>
@@ -143,11 +159,17 @@ internal sealed class HubFailurePolicy(ReplicationRuntime runtime, SiteId origin
     public ValueTask OnHubMadeAnewAsync(HubPartition before, HubPartition now, CancellationToken cancellationToken) =>
         AskAsync(now.Partition, cancellationToken);
 
-    private async ValueTask AskAsync(int hubPartition, CancellationToken cancellationToken)
+    public static async ValueTask AskForStateAsync(
+        ReplicationRuntime runtime, SiteId origin, int hubPartition, CancellationToken cancellationToken)
+    {
+        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, runtime.HubPartitions(origin), runtime.Keys.Count))
+            await runtime.Store.Inbox.AskForStateAsync(partition, origin, cancellationToken);
+    }
+
+    private ValueTask AskAsync(int hubPartition, CancellationToken cancellationToken)
     {
         runtime.Metrics.Gap(origin);
         runtime.Lags.Gap(origin);
-        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, runtime.HubPartitions(origin), runtime.Keys.Count))
-            await runtime.Store.Inbox.AskForStateAsync(partition, origin, cancellationToken);
+        return AskForStateAsync(runtime, origin, hubPartition, cancellationToken);
     }
 }

@@ -65,11 +65,18 @@ internal sealed class InboxStore
     /// </summary>
     /// <exception cref="StoreException">The store did not answer.</exception>
     public async Task<long?> ReadHubCheckpointAsync(
-        int hubPartition, SiteId origin, string hub, CancellationToken cancellationToken = default)
+        int hubPartition, SiteId origin, string hub, CancellationToken cancellationToken = default) =>
+        await ReadAnyHubCheckpointAsync(hubPartition, origin, cancellationToken).ConfigureAwait(false) is { } found && found.Hub == hub
+            ? found.Offset : null;
+
+    /// <summary>The same in whichever life of the hub was read last.</summary>
+    /// <exception cref="StoreException">The store did not answer.</exception>
+    internal async Task<(string Hub, long Offset)?> ReadAnyHubCheckpointAsync(
+        int hubPartition, SiteId origin, CancellationToken cancellationToken)
     {
         var incarnation = _store.ShardOf(hubPartition).Incarnation.Value;
         var found = await ReadAsync(new InboxId(hubPartition, origin, IsOfHub: true), cancellationToken).ConfigureAwait(false);
-        return found.Incarnation == incarnation && found.Hub == hub ? found.Offset : null;
+        return found.Incarnation == incarnation && found.Hub.Length > 0 ? (found.Hub, found.Offset) : null;
     }
 
     /// <summary>Moves the checkpoint of a partition of a hub forward.</summary>
