@@ -60,7 +60,7 @@ public sealed class UnreadableEventException(string message, Exception? inner = 
 /// <summary>Offsets that a reader wanted and the hub no longer has.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Wanted">The offset that should have been read next.</param>
-/// <param name="LogStart">The first offset the hub has; reading resumes there.</param>
+/// <param name="LogStart">Where reading resumes: the first offset the hub has, or the first after a hole in its log.</param>
 /// <param name="LogEnd">The next offset the hub will assign. Below <paramref name="Wanted"/> if the log was truncated below the read
 /// position, unless it has grown back since.</param>
 public readonly record struct HubGap(HubPartition Partition, long Wanted, long LogStart, long LogEnd);

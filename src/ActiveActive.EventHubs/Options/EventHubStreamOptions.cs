@@ -45,7 +45,7 @@ public sealed class EventHubStreamOptions
     /// <summary>
     /// Connection string of an Event Hubs namespace or hub, as shown in the portal. Sets servers (port 9093), SASL_SSL, user
     /// <c>$ConnectionString</c> and, from <c>EntityPath</c>, <see cref="Hub"/>. Explicit settings take precedence, but a conflicting hub is
-    /// rejected.
+    /// rejected. With <see cref="HubProtocol.Redis"/>: the server, written as for a store.
     /// </summary>
     public string? ConnectionString
     {
@@ -59,7 +59,7 @@ public sealed class EventHubStreamOptions
     /// <summary><c>host:port[,host:port]</c>.</summary>
     public string? BootstrapServers { get; set; }
 
-    /// <summary>Name of the hub (topic). It must exist: nothing is created.</summary>
+    /// <summary>Name of the hub (topic). It must exist: only on Redis is it created.</summary>
     public string? Hub { get; set; }
 
     /// <summary>
@@ -102,6 +102,12 @@ public sealed class EventHubStreamOptions
     /// hub with a different count is rejected on connecting.
     /// </summary>
     public int? PartitionCount { get; set; }
+
+    /// <summary>
+    /// With <see cref="HubProtocol.Redis"/>: the bytes of events that the hub keeps, divided equally among its partitions. Writers delete
+    /// older events, read or not. The server needs twice as much memory. 64 KiB to 1 TiB.
+    /// </summary>
+    public long RetentionBytes { get; set; } = 256 << 20;
 
     /// <summary>
     /// Whether this process reads, writes or both. A write-only silo runs no readers; a read-only one creates no producer.
@@ -169,7 +175,12 @@ public sealed class EventHubStreamOptions
     internal TimeSpan LogEndPeriod { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Reaches the hub in place of Kafka's client; null for none.</summary>
-    internal Transport.IHubProvider? Provider { get; set; }
+    internal Transport.IHubProvider? Provider
+    {
+        get => field ?? (Protocol == HubProtocol.Redis
+            ? NamedProviders.Create<Transport.IHubProvider>(Transport.IHubProvider.Kind, Packages.Redis) : null);
+        set;
+    }
 
     /// <summary>The in-process hub; null for a remote one.</summary>
     internal VolatileHub? Memory { get; set; }
@@ -199,6 +210,9 @@ public enum HubProtocol
 
     /// <summary>AMQP: Azure Event Hubs, through Microsoft's own client.</summary>
     Amqp,
+
+    /// <summary>Streams of Redis or Valkey. Needs the package <c>ActiveActive.Redis</c>.</summary>
+    Redis,
 }
 
 /// <summary>Where a partition without a checkpoint is read from.</summary>

@@ -10,6 +10,9 @@ namespace ActiveActive.EventHubs.Options;
 internal sealed class EventHubStreamOptionsValidator(
     EventHubStreamOptions options, string name, bool canReadCheckpoints) : IConfigurationValidator
 {
+    public const long LeastRetention = 64 << 10;
+    public const long MostRetention = 1L << 40;
+
     public static IConfigurationValidator Create(IServiceProvider services, string name) => new EventHubStreamOptionsValidator(
         services.GetRequiredService<IOptionsMonitor<EventHubStreamOptions>>().Get(name), name,
         services.GetKeyedService<ICheckpointStore>(name) is not null || services.GetService<ICheckpointStore>() is not null);
@@ -72,6 +75,7 @@ internal sealed class EventHubStreamOptionsValidator(
         Range(nameof(options.CacheBytes), options.CacheBytes, 64 << 10, 1 << 30),
         Range(nameof(options.ProducerQueueBytes), options.ProducerQueueBytes, 64 << 10, 1 << 30),
         Range(nameof(options.MaxEventBytes), options.MaxEventBytes, 1 << 10, 16 << 20),
+        Range(nameof(options.RetentionBytes), options.RetentionBytes, LeastRetention, MostRetention),
     }.OfType<string>();
 
     private static string? Range<T>(string setting, T value, T least, T most)
@@ -82,6 +86,10 @@ internal sealed class EventHubStreamOptionsValidator(
     {
         connection = null;
         if (options.Memory is not null) return null;
+        if (options.Protocol == HubProtocol.Redis)
+            return options.Provider is null ? $"{nameof(options.Protocol)} is Redis: {Packages.Remedy(Packages.Redis)}."
+                : string.IsNullOrWhiteSpace(options.ConnectionString) || string.IsNullOrWhiteSpace(options.Hub)
+                    ? $"{nameof(options.Protocol)} is Redis: set {nameof(options.ConnectionString)} and {nameof(options.Hub)}." : null;
         try
         {
             if (options.Protocol == HubProtocol.Amqp) AmqpHub.From(options);

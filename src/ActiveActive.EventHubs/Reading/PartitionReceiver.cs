@@ -18,7 +18,7 @@ internal sealed partial class PartitionReceiver(
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
     private static readonly IList<IBatchContainer> Nothing = [];
 
-    private readonly EventHubMetrics.PartitionFigures _figures = readers.Metrics.Reading(partition, cache);
+    private readonly EventHubMetrics.PartitionFigures _figures = readers.Metrics.Reading(partition, cache, readers.Consumer.CountBefore);
     private HubPartition? _reading;
     private PartitionBuffer? _buffer;
     private int _generation = -1;
@@ -105,10 +105,12 @@ internal sealed partial class PartitionReceiver(
             if (_reading is { } before && before != hub)
                 await ReportMadeAnewAsync(before, hub, cancellationToken);
             var wanted = hub == _reading ? _next : await readers.Store.ReadAsync(hub, cancellationToken) + 1;
-            var start = hub == _reading && _isRewritten ? new StartDecision(bounds.Start, Gap: true) : StartDecision.For(
-                wanted, bounds.Start, bounds.End, _reading is null ? readers.Options.StartWithoutCheckpoint : StartPosition.Earliest);
+            var told = wanted is { } next ? await readers.Consumer.ResumptionAsync(partition, next, cancellationToken) : null;
+            var start = told is { } resumed ? new StartDecision(resumed, Gap: resumed != wanted)
+                : hub == _reading && _isRewritten ? new StartDecision(bounds.Start, Gap: true) : StartDecision.For(
+                    wanted, bounds.Start, bounds.End, _reading is null ? readers.Options.StartWithoutCheckpoint : StartPosition.Earliest);
             if (start.Gap)
-                await ReportGapAsync(new HubGap(hub, wanted!.Value, bounds.Start, bounds.End), cancellationToken);
+                await ReportGapAsync(new HubGap(hub, wanted!.Value, start.Offset, bounds.End), cancellationToken);
             if (hub != _reading || start.Offset < _next)
                 _generation++;
             if (hub != _reading || start.Gap)
@@ -117,7 +119,7 @@ internal sealed partial class PartitionReceiver(
             _next = start.Offset;
             _figures.Seen(bounds.End);
             _figures.Consumed(start.Offset);
-            _figures.Buffer = _buffer = readers.Consumer.Start(hub, Math.Max(bounds.Start, start.Offset - 1));
+            _figures.Buffer = _buffer = readers.Consumer.Start(hub, told ?? Math.Max(bounds.Start, start.Offset - 1));
             Started(readers.Logger, readers.Provider, hub, start.Offset, bounds.Start, bounds.End);
             return true;
         }

@@ -87,11 +87,11 @@ internal sealed class EventHubMetrics : IDisposable
     public void ReadFailed(int partition) => _readFailures.Add(1, _provider, new("partition", partition));
 
     /// <summary>A partition's gauge values while this silo reads it.</summary>
-    public PartitionFigures Reading(int partition, PartitionCache cache)
+    public PartitionFigures Reading(int partition, PartitionCache cache, Func<long, long> countBefore)
     {
         _undeliverable.Expect(_provider, new("partition", partition));
         _readFailures.Expect(_provider, new("partition", partition));
-        return _partitions[partition] = new PartitionFigures(cache);
+        return _partitions[partition] = new PartitionFigures(cache, countBefore);
     }
 
     public void NoLongerReading(int partition) => _partitions.TryRemove(partition, out _);
@@ -104,7 +104,7 @@ internal sealed class EventHubMetrics : IDisposable
         _partitions.Select(pair => new Measurement<T>(figure(pair.Value), _provider, new("partition", pair.Key)));
 
     /// <summary>Metrics of one partition; written by its reader, read by the gauges.</summary>
-    internal sealed class PartitionFigures(PartitionCache cache)
+    internal sealed class PartitionFigures(PartitionCache cache, Func<long, long> countBefore)
     {
         private long _logEnd;
         private long _consumedTo;
@@ -114,7 +114,7 @@ internal sealed class EventHubMetrics : IDisposable
         /// <summary>Where its events arrive; null while it is not being read.</summary>
         public PartitionBuffer? Buffer { get; set; }
 
-        public long Lag => Math.Max(0, Interlocked.Read(ref _logEnd) - Interlocked.Read(ref _consumedTo));
+        public long Lag => Math.Max(0, countBefore(Interlocked.Read(ref _logEnd)) - countBefore(Interlocked.Read(ref _consumedTo)));
 
         /// <summary>As reported by the hub.</summary>
         public void Seen(long logEnd) => Interlocked.Exchange(ref _logEnd, logEnd);

@@ -49,6 +49,16 @@ public interface IHubReader : IDisposable
     /// <exception cref="Exception">The hub does not answer.</exception>
     Task<LogBounds> LogBoundsAsync(int partition, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Where a reader that wants an offset goes on: there if nothing is lost, and anywhere else if something is, which is then reported.
+    /// Null, the default, if only the log's bounds can tell.
+    /// </summary>
+    /// <exception cref="Exception">The hub does not answer.</exception>
+    Task<long?> ResumptionAsync(int partition, long offset, CancellationToken cancellationToken) => Task.FromResult<long?>(null);
+
+    /// <summary>How many events were written before an offset, for the lag. By default offsets count events.</summary>
+    long CountBefore(long offset) => offset;
+
     /// <summary>Reads a partition from an offset on, until it is stopped or its buffer fails.</summary>
     PartitionBuffer Start(HubPartition partition, long offset);
 

@@ -37,7 +37,7 @@ internal sealed class SiloPackages(IServiceCollection services) : IConfiguration
     {
         problems.Require(streams.Hub.Length == 0 || Has(Packages.AzureEventHubs), "Streams:Hub", streams.Hub,
             $"{Packages.Remedy(Packages.AzureEventHubs)}, or leave this out.");
-        foreach (var (site, _) in replication.Hubs.Where(hub => hub.Value is { IsAmqp: false, Kind: "" }))
+        foreach (var (site, _) in replication.Hubs.Where(hub => hub.Value is { IsAmqp: false, IsRedis: false, Kind: "" }))
             problems.Require(!replication.Enabled || Has(Packages.Kafka), $"Replication:Hubs:{site}:Protocol", "Kafka",
                 $"{Packages.Remedy(Packages.Kafka)}, or reach Azure Event Hubs with Amqp.");
     }

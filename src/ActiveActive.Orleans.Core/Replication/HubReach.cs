@@ -16,6 +16,13 @@ internal static class HubReach
     {
         (hub.Hub, hub.Provider) = (section.Hub, section.Provider);
         hub.PartitionCount = section.Partitions;
+        if (section.IsRedis)
+        {
+            (hub.Protocol, hub.ConnectionString) = (HubProtocol.Redis, section.ConnectionString);
+            hub.RetentionBytes = section.RetentionBytes ?? hub.RetentionBytes;
+            return;
+        }
+
         (hub.UseWebSockets, hub.ConsumerGroup) = (section.UseWebSockets, section.ConsumerGroup);
         hub.Proxy = HubProxy.TryParse(section.Proxy, out var proxy) ? new WebProxy(proxy) : null;
         hub.Protocol = section.IsAmqp ? HubProtocol.Amqp : HubProtocol.Kafka;

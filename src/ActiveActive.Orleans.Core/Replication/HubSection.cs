@@ -1,8 +1,10 @@
 using System.Net;
 using ActiveActive.EventHubs;
+using ActiveActive.EventHubs.Options;
 using ActiveActive.EventHubs.Transport;
 using ActiveActive.Operations;
 using ActiveActive.Replication;
+using ActiveActive.Store;
 using Confluent.Kafka;
 
 namespace ActiveActive.Silo;
@@ -14,7 +16,7 @@ public sealed class HubSection
     private const string DefaultHub = "replication";
     private string? _hub;
 
-    /// <summary>Connection string of an Event Hubs namespace or hub.</summary>
+    /// <summary>Connection string of an Event Hubs namespace or hub; with the protocol Redis, as <c>Store:ConnectionString</c>.</summary>
     public string ConnectionString { get; set; } = "";
 
     /// <summary>
@@ -85,10 +87,21 @@ public sealed class HubSection
     /// </summary>
     public int Partitions { get; set; } = ReplicationOptions.DefaultHubPartitions;
 
+    /// <summary>
+    /// With Redis: the bytes of events that this site's silos keep in their hub, 64 KiB to 1 TiB; null for 256 MiB. A site that falls
+    /// further behind catches up by comparing state. The server needs twice as much memory.
+    /// </summary>
+    public long? RetentionBytes { get; set; }
+
+    internal bool IsRedis => Protocol == HubProtocol.Redis;
+
     /// <summary>Whether AMQP is used.</summary>
     internal bool IsAmqp => (Protocol ?? (Namespace.Length > 0 ? HubProtocol.Amqp : HubProtocol.Kafka)) == HubProtocol.Amqp;
 
     internal IHubProvider? Provider => Kind.Length == 0 ? null : NamedProviders.Create<IHubProvider>(IHubProvider.Kind, Kind);
+
+    /// <exception cref="FormatException">It is no connection string of Redis, or the application lacks that package.</exception>
+    internal StoreAddress ReadRedisAddress() => StoreKinds.Create<IStoreHosting>(StoreKinds.Redis).AddressOf(ConnectionString);
 
     private string? HubOfConnectionString()
     {
@@ -122,7 +135,10 @@ internal static class HubSectionValidator
     public static void Validate(string site, HubSection hub, ConfigurationProblems problems)
     {
         var key = $"Replication:Hubs:{site}";
-        if (hub.Namespace.Length > 0) ValidateNamespace(key, hub, problems);
+        problems.Require(hub.IsRedis || hub.RetentionBytes is null, $"{key}:RetentionBytes", hub.RetentionBytes,
+            "is for the protocol Redis; other hubs have their own settings for retention. Leave it out.");
+        if (hub.IsRedis) ValidateRedis(key, hub, problems);
+        else if (hub.Namespace.Length > 0) ValidateNamespace(key, hub, problems);
         else if (hub.ConnectionString.Length > 0) ValidateConnectionString(key, hub, problems);
         else ValidateServers(key, hub, problems);
         problems.Require(hub is { Kind: "" } or { Provider: not null }, $"{key}:Kind", hub.Kind,
@@ -148,6 +164,32 @@ internal static class HubSectionValidator
             $"requires {key}:CertificateFile: set both, or neither.");
     }
 
+    private static void ValidateRedis(string key, HubSection hub, ConfigurationProblems problems)
+    {
+        const long Least = EventHubStreamOptionsValidator.LeastRetention, Most = EventHubStreamOptionsValidator.MostRetention;
+        problems.Require(
+            hub.RetentionBytes is null or (>= Least and <= Most), $"{key}:RetentionBytes", hub.RetentionBytes, $"{Least} to {Most}.");
+        // Ignored, they would leave the connection without the log-in or the TLS that they ask for.
+        foreach (var (name, value, option) in new[]
+        {
+            ("Namespace", hub.Namespace, "host:port"), ("UserName", hub.UserName, "user=NAME"),
+            ("PasswordFile", hub.PasswordFile, "passwordFile=FILE"), ("AuthorityFile", hub.AuthorityFile, "authorityFile=FILE"),
+            ("CertificateFile", hub.CertificateFile, "certificateFile=FILE"), ("PrivateKeyFile", hub.PrivateKeyFile, "privateKeyFile=FILE"),
+            ("SecurityProtocol", $"{hub.SecurityProtocol}", "ssl=true for TLS"),
+        })
+            problems.Require(value.Length == 0, $"{key}:{name}", value,
+                $"is not for the protocol Redis: leave it out, and write {option} in {key}:ConnectionString.");
+        try
+        {
+            hub.ReadRedisAddress();
+        }
+        catch (FormatException error)
+        {
+            var syntax = SiloPackages.Has(Packages.Redis) ? " Write it as Store:ConnectionString for Redis: host:port, then options." : "";
+            problems.AddSecret($"{key}:ConnectionString", hub.ConnectionString, $"{error.Message}.{syntax}");
+        }
+    }
+
     private static void ValidateNamespace(string key, HubSection hub, ConfigurationProblems problems)
     {
         problems.Require(HubNamespace.TryParse(hub.Namespace, out _), $"{key}:Namespace", hub.Namespace,
@@ -170,7 +212,8 @@ internal static class HubSectionValidator
         {
             problems.AddSecret(
                 $"{key}:ConnectionString", hub.ConnectionString,
-                $"not a connection string of Event Hubs: {error.Message}. Copy it as the portal shows it.");
+                $"not a connection string of Event Hubs: {error.Message}. Copy it as the portal shows it. "
+                + $"For Redis, set {key}:Protocol=Redis.");
         }
     }
 

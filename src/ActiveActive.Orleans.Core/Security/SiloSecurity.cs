@@ -67,7 +67,12 @@ internal sealed record SiloSecurity(
     private static void Check(PlainTextRule rule, string key, HubSection hub)
     {
         var isSaidPlain = hub.SecurityProtocol is SecurityProtocol.Plaintext or SecurityProtocol.SaslPlaintext;
-        if (HubNamespace.TryParse(hub.Namespace, out var place))
+        if (hub.IsRedis)
+        {
+            var server = hub.ReadRedisAddress();
+            rule.Check($"{key}:ConnectionString", hub.ConnectionString, server.Hosts, server.UsesTls, server.TlsRemedy);
+        }
+        else if (HubNamespace.TryParse(hub.Namespace, out var place))
         {
             rule.Check($"{key}:Namespace", hub.Namespace, [place], !isSaidPlain, $"remove {key}:SecurityProtocol");
         }

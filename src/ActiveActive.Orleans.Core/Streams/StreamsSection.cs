@@ -37,6 +37,8 @@ internal static class StreamsSectionValidator
             "the hubs are found under Replication:Hubs, and Replication:Enabled is false: leave one of them out.");
         foreach (var (site, hub) in replication.Hubs)
         {
+            problems.Require(!hub.IsRedis, "Streams:Hub", section.Hub,
+                $"Orleans' provider needs Azure Event Hubs, and Replication:Hubs:{site}:Protocol is Redis: leave Streams:Hub out.");
             problems.Require(hub.Namespace.Length > 0 || hub.ConnectionString.Length > 0, "Streams:Hub", section.Hub,
                 $"Orleans' provider needs Azure Event Hubs: set Replication:Hubs:{site}:Namespace or :ConnectionString, "
                 + $"or leave Streams:Hub out.");
