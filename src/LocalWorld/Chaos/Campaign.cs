@@ -54,6 +54,7 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
             + (world.Plan.Options.Sites is { } sites ? $" --sites {string.Join(',', sites)}" : "")
             + (world.Plan.Options.Store is "" ? "" : $" --store {world.Plan.Options.Store}")
             + (world.Plan.Options.Stores == 1 ? "" : $" --stores {world.Plan.Options.Stores}")
+            + (world.Plan.Sites.Any(site => site.HubIsRedis) ? $" --hub {HubKinds.Redis}" : "")
             + (own.Areas is null ? "" : $" --faults {string.Join(',', own.Areas.Select(a => a.ToString().ToLowerInvariant()))}")
             + (world.Plan.Options.SiloProgram is { } program ? $" --silo-program {program}" : "")
             + (own.Application is { } path ? $" --application {path}" : "");

@@ -41,7 +41,7 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         var document = await _control.GetWorldAsync(cancellationToken);
         _silos = [.. document.Silos.Select(silo => new SiloCaller(_clients.Http, world.Key.Text, silo))];
         _application = options.Application is { } path ? new ApplicationClients(_clients.Http, document.Silos, path, options, time) : null;
-        var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), options.Areas);
+        var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), Areas());
         var transactions = new TransactionClients(_clients, options, time);
         await transactions.OpenAsync(mayLack: !RunsOwnPrograms(world), voice, cancellationToken);
         voice.Begin(options, schedule, (((2 * options.Clients) + 1) * _turns.Count) + transactions.Count + (_application?.Count ?? 0));
@@ -58,6 +58,17 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
     public void Dispose() => _control.Dispose();
 
     private static bool RunsOwnPrograms(RunningWorld world) => world.Plan.Options is { SiloProgram: null, GatewayProgram: null };
+
+    private IReadOnlyCollection<FaultArea>? Areas()
+    {
+        if (!world.Plan.Sites.Any(site => site.HubIsRedis)) return options.Areas;
+        if (options.Areas is { } named)
+            return named.Contains(FaultArea.Disorder)
+                ? throw new WorldException("the fault 'disorder' needs the local broker: leave it out of --faults, or use --hub eventhubs.")
+                : named;
+        voice.Say("the fault 'disorder' is left out: it needs the local broker");
+        return [.. Enum.GetValues<FaultArea>().Where(area => area != FaultArea.Disorder)];
+    }
 
     /// <returns>The faults, and the time from healing them until the world was whole.</returns>
     private async Task<(IReadOnlyList<RecordedFault> Faults, TimeSpan Whole)> BreakAndHealAsync(

@@ -31,15 +31,18 @@ internal static class PlanCommand
         var silos = new Option<int>("--silos") { Description = "Silos of each site.", Required = true };
         var service = new Option<string>("--service-id")
         { Description = "Service id of the application.", DefaultValueFactory = _ => new WorldOptions().ServiceId };
-        var (store, sites) = (StoreKinds.Option(), SitesOption.Create());
+        var (store, hub, sites) = (StoreKinds.Option(), HubKinds.Option(), SitesOption.Create());
         var command = new Command("plan", "Print what runs in a world, and hold its folder until the input ends.")
-        { data, silos, service, store, sites };
+        { data, silos, service, store, hub, sites };
         command.Hidden = true;
         command.SetAction((parsed, _) =>
         {
             var (folder, number) = (parsed.GetRequiredValue(data), parsed.GetRequiredValue(silos));
             var options = new WorldOptions
-            { Data = folder, Silos = number, ServiceId = parsed.GetRequiredValue(service), FolderPatience = Patience };
+            {
+                Data = folder, Silos = number, ServiceId = parsed.GetRequiredValue(service), FolderPatience = Patience,
+                Hub = parsed.GetValue(hub) ?? "",
+            };
             return RunAsync(
                 options with { Store = parsed.GetValue(store) ?? "", Sites = SitesOption.Split(parsed.GetValue(sites)) },
                 Console.In, Console.Out, Console.Error, TimeProvider.System);

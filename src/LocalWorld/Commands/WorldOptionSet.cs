@@ -24,6 +24,7 @@ internal sealed class WorldOptionSet
     private readonly Option<string> _sites = SitesOption.Create();
     private readonly Option<string> _store = StoreKinds.Option();
     private readonly Option<int> _stores = StoreKinds.CountOption();
+    private readonly Option<string> _hubKind = HubKinds.Option();
     private readonly Option<int?> _port = new("--port")
     { Description = "First port of the world's block of 100. Default: a free block." };
     private readonly Option<string?> _silo = new("--silo-program")
@@ -115,8 +116,8 @@ internal sealed class WorldOptionSet
     {
         foreach (var option in new Option[]
         {
-            _sites, _silos, _profile, _store, _stores, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts, _silo,
-            _serviceId, _ownSilos, _gateway, _hub, _hubUnits, _arbiter,
+            _sites, _silos, _profile, _store, _stores, _hubKind, Json, _port, _startWithin, _siloSettings, _gatewaySettings, _alerts,
+            _silo, _serviceId, _ownSilos, _gateway, _hub, _hubUnits, _arbiter,
         })
             command.Options.Add(option);
     }
@@ -130,6 +131,7 @@ internal sealed class WorldOptionSet
         Profile = parsed.GetValue(_profile)!,
         Store = parsed.GetValue(_store) ?? "",
         Stores = parsed.GetValue(_stores),
+        Hub = parsed.GetValue(_hubKind) ?? "",
         Port = parsed.GetValue(_port),
         SiloSettings = Settings(parsed.GetValue(_siloSettings)),
         GatewaySettings = Settings(parsed.GetValue(_gatewaySettings)),

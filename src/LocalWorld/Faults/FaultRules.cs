@@ -37,6 +37,9 @@ internal sealed class FaultRules(
     /// <summary>The stores that are PostgreSQL.</summary>
     public IReadOnlyList<string> OnPostgres { get; init; } = [];
 
+    /// <summary>The hubs that are Redis.</summary>
+    public IReadOnlyList<string> RedisHubs { get; init; } = [];
+
     /// <summary>Checks a request.</summary>
     /// <exception cref="InvalidRequestException">It is not legal; the exception names the field and what is legal.</exception>
     public FaultOrder Check(FaultRequest request)
@@ -55,6 +58,8 @@ internal sealed class FaultRules(
             throw new InvalidRequestException("kind", $"'{kind}' needs Redis, and {target} is PostgreSQL: use kill, pause or erase."),
         DrillFaultKinds.Demote or FaultKinds.Fill => OneOf(stores, kind, target),
         FaultKinds.Abort or FaultKinds.Hold => ProcessesOrSite(silos, kind, target),
+        FaultKinds.Disorder when RedisHubs.Contains(target) =>
+            throw new InvalidRequestException("kind", $"'{kind}' needs the local broker, and {target} is Redis: use kill, pause or erase."),
         FaultKinds.Disorder => OneOf(hubs, kind, target),
         FaultKinds.Erase => OneOf([.. hubs, .. stores], kind, target),
         _ => Link(kind, target),

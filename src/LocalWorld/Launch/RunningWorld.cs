@@ -205,6 +205,7 @@ internal sealed class RunningWorld
         name => specs.First(s => s.Name == name).Site)
     {
         OnPostgres = [.. specs.Where(s => s.Kind == SiteStoreRole.Postgres).Select(s => s.Name)],
+        RedisHubs = [.. specs.Where(s => s.Kind == HubRole.Redis).Select(s => s.Name)],
     };
 
     private T Own<T>(T owned) where T : IDisposable

@@ -32,6 +32,9 @@ internal sealed class SitePlan(string site, string clusterId, string folder)
     /// <summary>Address of the site's hub, <c>host:port</c>; set by the role that serves it.</summary>
     public string HubServers { get; set; } = "";
 
+    /// <summary>Whether that hub is a redis-server, which has no log-in here and carries no application events.</summary>
+    public bool HubIsRedis { get; set; }
+
     /// <summary>Where the same hub serves clients of Azure Event Hubs.</summary>
     public string HubNamespace { get; set; } = "";
 

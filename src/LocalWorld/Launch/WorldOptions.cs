@@ -38,6 +38,9 @@ internal sealed record WorldOptions
     /// <summary>The kind of each site's store that was named, as <see cref="StoreKinds"/> reads it.</summary>
     public string Store { get; init; } = "";
 
+    /// <summary>The kind of hub that was named, one of <see cref="HubKinds"/>; empty for none.</summary>
+    public string Hub { get; init; } = "";
+
     /// <summary>Stores of each site, unless its folder has more.</summary>
     public int Stores { get; init; } = 1;
 

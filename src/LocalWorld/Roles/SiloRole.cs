@@ -56,16 +56,23 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         };
         foreach (var (store, shard) in site.Shards) settings[$"Store__Shards__{store}__ConnectionString"] = shard.StoreConnectionString;
         settings["Replication__KeyFile"] = plan.Folder.ReplicationKeyFile;
-        if (!LacksStreams(program)) settings["Streams__Hub"] = HubRole.ApplicationHub;
+        if (!site.HubIsRedis && !LacksStreams(program)) settings["Streams__Hub"] = HubRole.ApplicationHub;
         settings["Streams__Partitions"] = HubRole.ApplicationPartitions.ToString(CultureInfo.InvariantCulture);
         foreach (var hub in plan.Sites)
         {
+            settings[$"Replication__Hubs__{hub.Site}__Partitions"] = HubRole.Partitions.ToString(CultureInfo.InvariantCulture);
+            if (hub.HubIsRedis)
+            {
+                settings[$"Replication__Hubs__{hub.Site}__Protocol"] = "Redis";
+                settings[$"Replication__Hubs__{hub.Site}__ConnectionString"] = hub.HubServers;
+                continue;
+            }
+
             settings[$"Replication__Hubs__{hub.Site}__Namespace"] = hub.HubNamespace;
             settings[$"Replication__Hubs__{hub.Site}__SecurityProtocol"] = "SaslPlaintext"; // no TLS on one machine
             settings[$"Replication__Hubs__{hub.Site}__BootstrapServers"] = hub.HubServers;
             settings[$"Replication__Hubs__{hub.Site}__UserName"] = SitePlan.HubUser;
             settings[$"Replication__Hubs__{hub.Site}__PasswordFile"] = hub.HubKeyFile;
-            settings[$"Replication__Hubs__{hub.Site}__Partitions"] = HubRole.Partitions.ToString(CultureInfo.InvariantCulture);
             if (HubRole.ConsumerGroupOf(plan, site) is { } group) settings[$"Replication__Hubs__{hub.Site}__ConsumerGroup"] = group;
         }
 

@@ -48,6 +48,12 @@ internal interface IWorldRole
 /// <summary>Services profile: a redis-server per site that flushes each write to disk before acknowledging it.</summary>
 internal static class RedisRole
 {
+    public static string[] Arguments(int port, string folder) =>
+    [
+        "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--dir", folder,
+        "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--maxmemory-policy", "noeviction",
+    ];
+
     public static ProcessSpec Plan(WorldPlan plan, SitePlan site)
     {
         var program = InstalledProgram.Find("redis-server") ?? throw new WorldException(
@@ -63,12 +69,7 @@ internal static class RedisRole
             Kind = "redis",
             Role = ProcessRole.Store,
             FileName = program,
-            Arguments =
-            [
-                "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
-                "--dir", folder,
-                "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--maxmemory-policy", "noeviction",
-            ],
+            Arguments = Arguments(port, folder),
             DataFolder = folder,
             Endpoint = $"127.0.0.1:{port}",
             Probe = SocketProbe.Redis(port),
