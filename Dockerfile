@@ -1,8 +1,9 @@
 # The images of a deployment; docker-compose.yml builds them. By itself: docker build --target silo --tag activeactive-silo .
+# 'activeactive deploy' takes the stages after the first for an application's images.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
-RUN for program in Silo Gateway Operator Client; do dotnet publish src/$program -c Release -p:RunAnalyzers=false -p:RestoreLockedMode=true -o /programs/$program || exit 1; done
+RUN for program in Silo Gateway Operator; do dotnet publish src/$program -c Release -p:RunAnalyzers=false -p:RestoreLockedMode=true -o /programs/$program || exit 1; done
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS silo
 WORKDIR /app
@@ -22,7 +23,7 @@ ENTRYPOINT ["dotnet", "Gateway.dll"]
 # What operators type: 'operator' speaks to stores and arbiter, 'client' to gateways.
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS operator
 COPY --from=build /programs/Operator /app/operator
-COPY --from=build /programs/Client /app/client
-RUN ln -s /app/operator/Operator /usr/local/bin/operator && ln -s /app/client/Client /usr/local/bin/client
+RUN cd /usr/local/bin && for name in operator:Operator client:Client; do \
+      printf '#!/bin/sh\nexec dotnet /app/operator/%s.dll "$@"\n' ${name#*:} > ${name%:*} && chmod +x ${name%:*} || exit 1; done
 USER $APP_UID
 ENTRYPOINT ["operator"]

@@ -5,6 +5,7 @@ x-elsewhere: &elsewhere
     - "sql-b:${HOST_B}"
     - "store-b:${HOST_B}"
     - "hub-b:${HOST_B}"
+    - "hub-redis-b:${HOST_B}"
     - "etcd-b:${HOST_B}"
     - "etcd-w:${HOST_W}"
     - "silo-b-1:${HOST_B}"
@@ -35,6 +36,9 @@ services:
 
   hub-a:
     ports: ["${HOST_A:?set HOST_A, HOST_B and HOST_W in .env}:9092:9092"]
+
+  hub-redis-a:
+    ports: ["${HOST_A:?set HOST_A, HOST_B and HOST_W in .env}:6380:6380"]
 
   etcd-a:
     <<: *elsewhere

@@ -5,6 +5,7 @@ x-elsewhere: &elsewhere
     - "sql-a:${HOST_A}"
     - "store-a:${HOST_A}"
     - "hub-a:${HOST_A}"
+    - "hub-redis-a:${HOST_A}"
     - "etcd-a:${HOST_A}"
     - "etcd-w:${HOST_W}"
     - "silo-a-1:${HOST_A}"
@@ -35,6 +36,9 @@ services:
 
   hub-b:
     ports: ["${HOST_B:?set HOST_A, HOST_B and HOST_W in .env}:9092:9092"]
+
+  hub-redis-b:
+    ports: ["${HOST_B:?set HOST_A, HOST_B and HOST_W in .env}:6380:6380"]
 
   etcd-b:
     <<: *elsewhere

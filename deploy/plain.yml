@@ -10,7 +10,7 @@ services:
 
   rotate:
     extends: { file: services.yml, service: operator }
-    entrypoint: ["sh", "-c", "echo 'Without SECURITY=tls the keys come from .env: see docs/run/deployment.md.'; exit 2"]
+    entrypoint: ["sh", "-c", "echo 'Without SECURITY=tls the keys come from .env: see docs/reference/compose.md.'; exit 2"]
 
   gateway:
     extends: { file: services.yml, service: gateway }
@@ -112,8 +112,20 @@ services:
     healthcheck:
       test: ["CMD-SHELL", "REDISCLI_AUTH=\"$$STORE_PASSWORD\" redis-cli ping | grep -q PONG"]
 
+  hub-redis-a:
+    extends: store-a
+    command: [redis-server, --port, "6380", --appendonly, "yes", --appendfsync, always, --maxmemory-policy, noeviction, --save, "",
+      --requirepass, "${STORE_PASSWORD:?set STORE_PASSWORD in .env}"]
+    healthcheck:
+      test: ["CMD-SHELL", "REDISCLI_AUTH=\"$$STORE_PASSWORD\" redis-cli -p 6380 ping | grep -q PONG"]
+
   hub-topic-a:
     extends: { file: services.yml, service: hub-topic }
+    command: ["--bootstrap-server", "hub-a:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
+
+  hub-topic-b:
+    extends: { file: services.yml, service: hub-topic }
+    command: ["--bootstrap-server", "hub-b:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
 
   operator:
     extends: { file: services.yml, service: operator }
@@ -133,6 +145,6 @@ services:
   # These differ by site only with TLS.
   sql-b: { extends: sql-a }
   store-b: { extends: store-a }
-  hub-topic-b: { extends: hub-topic-a }
+  hub-redis-b: { extends: hub-redis-a }
   operator-of-host-b: { volumes: [] }
   prometheus-of-host-b: { volumes: [] }

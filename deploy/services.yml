@@ -15,6 +15,12 @@ x-check: &check
   timeout: 5s
   retries: 12
 
+x-clusters: &clusters
+  Clusters__a__ClusterId: a
+  Clusters__a__Membership__Invariant: Npgsql
+  Clusters__b__ClusterId: b
+  Clusters__b__Membership__Invariant: Npgsql
+
 services:
   silo:
     <<: *stays
@@ -52,7 +58,8 @@ services:
       <<: *check
       test: ["CMD", "probe", "127.0.0.1", "8081", "/readyz"]
       timeout: 6s
-      start_period: 30s
+      # An application's start-up tasks count.
+      start_period: 5m
 
   gateway:
     <<: *stays
@@ -71,15 +78,23 @@ services:
       Dns__Addresses__b: ${DNS_ADDRESSES_B:-127.0.0.2}
       Gateway__PublicUrl: http://0.0.0.0:8080
       Gateway__AdminUrl: http://0.0.0.0:8090
-      Clusters__a__ClusterId: a
-      Clusters__a__Membership__Invariant: Npgsql
-      Clusters__b__ClusterId: b
-      Clusters__b__Membership__Invariant: Npgsql
+      <<: *clusters
     healthcheck:
       <<: *check
       test: ["CMD", "probe", "127.0.0.1", "8080", "/readyz"]
       timeout: 6s
-      start_period: 30s
+      start_period: 5m
+
+  # A web application that calls grains through AddActiveActiveClient. The shop has none.
+  front:
+    <<: *stays
+    init: true
+    stop_grace_period: 40s
+    environment: *clusters
+    healthcheck:
+      <<: *check
+      timeout: 6s
+      start_period: 5m
 
   sql:
     <<: *stays

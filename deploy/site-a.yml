@@ -41,10 +41,17 @@ services:
 
   hub-topic-a:
     extends: { file: "${SECURITY:-plain}.yml", service: hub-topic-a }
-    command: ["--bootstrap-server", "hub-a:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
     depends_on:
       hub-a: { condition: service_healthy }
     networks: [site-a]
+
+  hub-redis-a:
+    extends: { file: "${SECURITY:-plain}.yml", service: hub-redis-a }
+    profiles: [redis-hub]
+    depends_on:
+      secrets: { condition: service_completed_successfully }
+    volumes: ["hub-redis-a:/data"]
+    networks: [site-a, intersite]
 
   hub-emulator-a:
     extends: { file: services.yml, service: hub-emulator }
@@ -145,6 +152,7 @@ volumes:
   sql-a:
   store-a:
   hub-a:
+  hub-redis-a:
   azurite-a:
   gateway-a:
   etcd-a:

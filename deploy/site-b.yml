@@ -41,10 +41,17 @@ services:
 
   hub-topic-b:
     extends: { file: "${SECURITY:-plain}.yml", service: hub-topic-b }
-    command: ["--bootstrap-server", "hub-b:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
     depends_on:
       hub-b: { condition: service_healthy }
     networks: [site-b]
+
+  hub-redis-b:
+    extends: { file: "${SECURITY:-plain}.yml", service: hub-redis-b }
+    profiles: [redis-hub]
+    depends_on:
+      secrets: { condition: service_completed_successfully }
+    volumes: ["hub-redis-b:/data"]
+    networks: [site-b, intersite]
 
   hub-emulator-b:
     extends: { file: services.yml, service: hub-emulator }
@@ -132,6 +139,7 @@ volumes:
   sql-b:
   store-b:
   hub-b:
+  hub-redis-b:
   azurite-b:
   gateway-b:
   etcd-b:

@@ -7,6 +7,10 @@ x-tls: &tls
   Tls__AuthorityFile: /secrets/services.pem
   Tls__AllowPlainText: ${ALLOW_PLAIN_TEXT:-}
 
+x-clusters: &clusters
+  Clusters__a__Membership__ConnectionString: Host=sql-a;Database=orleans;Username=gateway;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
+  Clusters__b__Membership__ConnectionString: Host=sql-b;Database=orleans;Username=gateway;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
+
 x-all-secrets: &all-secrets
   - authority:/authority
   - ${SECRETS_A:-secrets-a-}${SECRETS_A:+/}silo:/secrets/a/silo
@@ -70,12 +74,10 @@ services:
   gateway:
     extends: { file: services.yml, service: gateway }
     environment:
-      <<: *tls
+      <<: [*tls, *clusters]
       Gateway__PublicUrl: https://0.0.0.0:8080
       Gateway__PublicCertificateFile: ${SHOP_CERTIFICATE:-}
       Gateway__AdminUrl: https://0.0.0.0:8090
-      Clusters__a__Membership__ConnectionString: Host=sql-a;Database=orleans;Username=gateway;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
-      Clusters__b__Membership__ConnectionString: Host=sql-b;Database=orleans;Username=gateway;Gss Encryption Mode=Disable;SSL Mode=VerifyFull;Root Certificate=/secrets/services.pem;SSL Certificate=/secrets/service.pem;SSL Key=/secrets/service.pem
       Callers__Issuer: ${CALLERS_ISSUER:-}
       Callers__Audience: ${CALLERS_AUDIENCE:-}
       Callers__Keys__staff__File: /secrets/staff.key
@@ -90,6 +92,14 @@ services:
       Operators__Keys__operate__Role: operate
     healthcheck:
       test: ["CMD", "probe", "127.0.0.1", "8080", "/readyz", "tls"]
+
+  # Its routes are unknown, so any answer shows that it has started.
+  front:
+    extends: { file: services.yml, service: front }
+    environment:
+      <<: [*tls, *clusters]
+    healthcheck:
+      test: ["CMD", "probe", "127.0.0.1", "8080", "any", "tls"]
 
   sql:
     extends: { file: services.yml, service: sql }
@@ -127,6 +137,11 @@ services:
     extends: { file: services.yml, service: hub-topic }
     entrypoint: ["/opt/kafka/bin/kafka-topics.sh", "--command-config", "/start/hub.properties"]
     volumes: ["./start:/start:ro"]
+
+  # On a port of its own, so that one host can publish it beside the store.
+  hub-redis:
+    extends: store
+    environment: { PORT: "6380" }
 
   etcd:
     extends: { file: services.yml, service: etcd }
@@ -224,7 +239,16 @@ services:
 
   hub-topic-a:
     extends: hub-topic
+    command: ["--bootstrap-server", "hub-a:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
     volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}hub:/secrets:ro"]
+
+  hub-redis-a:
+    extends: hub-redis
+    volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}hub:/secrets:ro"]
+
+  front-a:
+    extends: front
+    volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}front:/secrets:ro"]
 
   client-of-host-a:
     environment:
@@ -276,7 +300,16 @@ services:
 
   hub-topic-b:
     extends: hub-topic
+    command: ["--bootstrap-server", "hub-b:9092", "--create", "--if-not-exists", "--topic", "replication", "--partitions", "${HUB_PARTITIONS:-8}", "--config", "retention.ms=172800000"]
     volumes: ["${SECRETS_B:-secrets-b-}${SECRETS_B:+/}hub:/secrets:ro"]
+
+  hub-redis-b:
+    extends: hub-redis
+    volumes: ["${SECRETS_B:-secrets-b-}${SECRETS_B:+/}hub:/secrets:ro"]
+
+  front-b:
+    extends: front
+    volumes: ["${SECRETS_B:-secrets-b-}${SECRETS_B:+/}front:/secrets:ro"]
 
   client-of-host-b:
     environment:

@@ -1,4 +1,4 @@
-# For operators, on either host: docker compose run --rm operator show; docker compose run --rm client status (docs/run/deployment.md).
+# For operators, on either host: docker compose run --rm operator show; docker compose run --rm client status (docs/reference/compose.md).
 include: [networks.yml, volumes.yml]
 
 services:
