@@ -3,7 +3,8 @@
 #   helm install shop deploy/helm/activeactive -f shop.yaml --set site=a
 #   helm install shop deploy/helm/activeactive -f shop.yaml --set site=b
 #
-# docs/run/kubernetes.md has an example file and lists the prerequisites.
+# For your own application, 'activeactive deploy --kubernetes' writes most values (docs/run/kubernetes.md).
+# docs/reference/chart.md has an example file and lists the prerequisites.
 #
 # "String or secret" means a string, or { secret: NAME, key: KEY } in the release's namespace. A string can refer to `env` entries as $(NAME).
 
@@ -17,13 +18,33 @@ sites: {}
 #    sql: Host=sql-a.example;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)
 #    # Redis or PostgreSQL (docs/reference/postgresql.md) for grain state. String or secret. It must flush writes before acknowledging them (docs/reference/configuration.md).
 #    store: store-a.example:6379,password=$(STORE_PASSWORD)
-#    # Kafka or Event Hubs: any setting of Replication:Hubs:{site}, each a string or secret. Silos of all sites read it.
+#    # Kafka, Event Hubs or Redis: any setting of Replication:Hubs:{site}, each a string or secret. Silos of all sites read it.
 #    hub: { BootstrapServers: "hub-a.example:9092" }
 #    # Site link address for silos of other sites: that of silo.siteLink.service.
 #    siteLink: ["https://link-a.example:8443"]
 #    # Admin address for gateways of other sites: that of gateway.admin.service. Without it, traffic policy changes do not
 #    # propagate while the arbiter is down.
 #    admin: http://admin-a.example:8090
+#    # With application.routesIn: that of application.routes.service, for gateways of other sites.
+#    routes: https://routes-a.example:8080
+
+# What runs in the silos. The defaults are the shop's.
+application:
+  # All data is kept under it, so it is fixed for the life of the data. Empty: that of the silos' own settings.
+  serviceId: ""
+  # "ActiveActive__" keeps the chart's settings apart from the application's own, such as its Store section. It needs images of 0.2.0 or later.
+  settingsPrefix: ""
+  # Whether it has replicated state. Without any, the sites need no `hub`.
+  replicates: true
+  # Keeps a site's state in its `sql` database, unless it has a `store`. Gateways then have a login that reaches the state.
+  stateInSql: false
+  # Who serves its HTTP routes, to which the gateways forward: "silo", or "front" for the pods of `front`. Empty: the gateways themselves.
+  routesIn: ""
+  routes:
+    # Entry point for gateways of other sites. Keep it on a private network: it trusts their X-Forwarded headers.
+    service:
+      annotations: {}
+      spec: {}
 
 # The arbiter: etcd with members in both sites and a third location.
 arbiter:
@@ -101,6 +122,26 @@ silo:
     limits: { memory: 2Gi }
   # For Event Hubs with workload identity: set the service account, and podLabels: { azure.workload.identity/use: "true" }
   serviceAccountName: default
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+# With application.routesIn: front. A web application that calls grains through AddActiveActiveClient.
+front:
+  image: activeactive-front
+  replicas: 2
+  # With tls.enabled: the secret holding the `front` folder that FRONT_END=yes deploy/make-secrets writes.
+  secret: activeactive-front
+  # As those of `gateway`.
+  settings: {}
+  env: {}
+  secrets: []
+  resources:
+    requests: { cpu: 250m, memory: 512Mi }
+    limits: { memory: 1Gi }
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}

@@ -15,10 +15,10 @@
 {{- if not $site.sql }}
 {{- $missing = append $missing (printf "sites.%s.sql: connection string of the site's PostgreSQL, e.g. Host=sql-%s;Database=orleans;Username=orleans;Password=$(SQL_PASSWORD)" $id $id) }}
 {{- end }}
-{{- if and (not $site.store) (or (eq $id $.Values.site) (and (ne $id $far) (include "activeactive.makesGroups" $))) }}
+{{- if and (not $site.store) (not ($.Values.application).stateInSql) (or (eq $id $.Values.site) (and (ne $id $far) (include "activeactive.makesGroups" $))) }}
 {{- $missing = append $missing (printf "sites.%s.store: connection string of the site's Redis or PostgreSQL, e.g. store-%s:6379,password=$(STORE_PASSWORD)" $id $id) }}
 {{- end }}
-{{- if not $site.hub }}
+{{- if and (not $site.hub) (include "activeactive.replicates" $) }}
 {{- $missing = append $missing (printf "sites.%s.hub: the site's Kafka or Event Hubs, e.g. { BootstrapServers: \"hub-%s:9092\" }" $id $id) }}
 {{- end }}
 {{- if and (not $site.siteLink) (ne $id $.Values.site) }}

@@ -26,6 +26,22 @@ site: {{ .Values.site }}
 {{ if (.Values.tls).enabled }}https{{ else }}http{{ end }}
 {{- end }}
 
+{{/* Not empty unless the application has no replicated state. An upgrade with --reuse-values may have no `application` at all. */}}
+{{- define "activeactive.replicates" -}}
+{{ if ne (toString (.Values.application).replicates) "false" }}yes{{ end }}
+{{- end }}
+
+{{/* Where a site keeps its state, as JSON. Takes the root context and the site's values. */}}
+{{- define "activeactive.store" -}}
+{{- $root := index . 0 }}{{ $site := index . 1 -}}
+{{ toJson ($site.store | default (and ($root.Values.application).stateInSql $site.sql) | default "") }}
+{{- end }}
+
+{{/* Our settings under application.settingsPrefix. Takes the root context and the settings as YAML, one on each line. */}}
+{{- define "activeactive.prefixed" -}}
+{{ regexReplaceAll "(?m)^([A-Z])" (index . 1) (printf "%s${1}" (((index . 0).Values.application).settingsPrefix | default "")) }}
+{{- end }}
+
 {{/* Keeps numbers from being rendered in exponent notation. */}}
 {{- define "activeactive.text" -}}
 {{ kindIs "string" . | ternary . (toJson .) }}
@@ -54,8 +70,13 @@ site: {{ .Values.site }}
 {{- end }}
 {{- end }}
 
-{{/* `env` for gateways, as JSON: without the entries that only stores and hubs refer to, directly or through other entries. */}}
-{{- define "activeactive.gatewayEnv" -}}
+{{/*
+`env` for gateways or front ends, as JSON: without the entries that only stores and hubs refer to, directly or through other entries.
+Takes the root context and the component's values.
+*/}}
+{{- define "activeactive.callerEnv" -}}
+{{- $part := index . 1 }}
+{{- with index . 0 }}
 {{- $env := .Values.env | default dict }}
 {{- $ofSilos := "" }}
 {{- range .Values.sites }}{{ $ofSilos = cat $ofSilos (toJson .store) (toJson .hub) }}{{ end }}
@@ -63,7 +84,7 @@ site: {{ .Values.site }}
 {{- if contains (printf "$(%s)" $name) $ofSilos }}{{ $ofSilos = cat $ofSilos (toJson $value) }}{{ end }}
 {{- end }}{{ end }}
 {{- $kept := dict }}
-{{- $ofGateways := cat (include "activeactive.gatewaySettings" .) (toJson .Values.gateway.settings) (toJson .Values.gateway.env) }}
+{{- $ofGateways := cat (include "activeactive.gatewaySettings" .) (toJson $part.settings) (toJson $part.env) }}
 {{- range $env }}{{ range $name, $value := $env }}
 {{- $reference := printf "$(%s)" $name }}
 {{- if or (not (contains $reference $ofSilos)) (contains $reference $ofGateways) (contains $reference (toJson $kept)) }}
@@ -71,6 +92,7 @@ site: {{ .Values.site }}
 {{- end }}
 {{- end }}{{ end }}
 {{- toJson $kept }}
+{{- end }}
 {{- end }}
 
 {{/* Pod spec shared by all components. Takes the root context and the component's values. */}}

@@ -1,6 +1,9 @@
 {{/* Silo settings; see docs/reference/configuration.md. */}}
 {{- define "activeactive.siloSettings" -}}
 Silo__Site: {{ .Values.site }}
+{{- with (.Values.application).serviceId }}
+Silo__ServiceId: {{ toJson . }}
+{{- end }}
 Silo__ClusterId: {{ .Values.site }}
 Silo__Name: { field: metadata.name }
 {{- if eq .Values.silo.address "node" }}
@@ -16,9 +19,12 @@ Silo__OperationsKeyFile: /secrets/admin.key
 {{- include "activeactive.tlsSettings" . }}
 {{- $own := get .Values.sites .Values.site }}
 Membership__ConnectionString: {{ toJson $own.sql }}
-Store__ConnectionString: {{ toJson $own.store }}
+Store__ConnectionString: {{ include "activeactive.store" (list . $own) }}
 Strong__Groups: {{ .Values.groups.count }}
 Replication__KeyFile: /secrets/replication.key
+{{- if not (include "activeactive.replicates" .) }}
+Replication__Enabled: "false"
+{{- end }}
 SiteLink__ListenUrl: https://0.0.0.0:8443
 SiteLink__CertificateFile: /secrets/site.pem
 SiteLink__PrivateKeyFile: /secrets/site.key
@@ -54,16 +60,25 @@ Arbiter__{{ title $key }}: {{ toJson $value }}
 {{/* Gateway settings. */}}
 {{- define "activeactive.gatewaySettings" -}}
 {{- $name := include "activeactive.name" . -}}
-Gateway__Site: {{ .Values.site }}
+{{ include "activeactive.callerSettings" . }}
 Gateway__Name: { field: metadata.name }
 Gateway__PublicUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:8080
 Gateway__AdminUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:8090
 Gateway__DashboardUrl: {{ include "activeactive.scheme" $ }}://0.0.0.0:18100
 Gateway__AdminKeyFile: /secrets/admin.key
-{{- include "activeactive.tlsSettings" . }}
+{{- $routesIn := (.Values.application).routesIn }}
+{{- if $routesIn }}
+{{- $servers := list }}
+{{- range until (int (get .Values $routesIn).replicas) }}
+{{- $servers = append $servers (printf "%s://%s-%s-%d.%s-%s:8080" (include "activeactive.scheme" $) $name $routesIn . $name $routesIn) }}
+{{- end }}
+Gateway__Application__{{ .Values.site }}: {{ join "," $servers | toJson }}
+{{- end }}
 {{- if (.Values.tls).enabled }}
+{{- if not $routesIn }}
 Callers__Keys__staff__File: /secrets/staff.key
 Callers__Keys__staff__Scopes: shop.manage
+{{- end }}
 {{- range list "look" "operate" }}
 Operators__Keys__{{ . }}__File: /secrets/{{ . }}.key
 Operators__Keys__{{ . }}__Role: {{ . }}
@@ -74,12 +89,37 @@ Gateway__LeaveTime: {{ .Values.gateway.leaveSeconds }}s
 {{- range $index := until (int .Values.gateway.replicas) }}
 Gateway__Peers__{{ $name }}-gateway-{{ $index }}: {{ include "activeactive.scheme" $ }}://{{ $name }}-gateway-{{ $index }}.{{ $name }}-gateways:8090
 {{- end }}
+{{- range $id, $site := omit .Values.sites .Values.site }}
+{{- with $site.admin }}
+Gateway__Peers__{{ $id }}: {{ toJson . }}
+{{- end }}
+{{- with and $routesIn $site.routes }}
+Gateway__Application__{{ $id }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* What gateways and front ends need to call the silos of every site. */}}
+{{- define "activeactive.callerSettings" -}}
+Gateway__Site: {{ .Values.site }}
+{{- with (.Values.application).serviceId }}
+Gateway__ServiceId: {{ toJson . }}
+{{- end }}
+{{- include "activeactive.tlsSettings" . }}
 {{- range $id, $site := .Values.sites }}
 Clusters__{{ $id }}__ClusterId: {{ $id }}
 Clusters__{{ $id }}__Membership__ConnectionString: {{ toJson $site.sql }}
-{{- if and $site.admin (ne $id $.Values.site) }}
-Gateway__Peers__{{ $id }}: {{ toJson $site.admin }}
 {{- end }}
+{{- end }}
+
+{{/* Where the pods that serve the application's routes listen for gateways. The image's own address would take the port. */}}
+{{- define "activeactive.routeSettings" -}}
+ASPNETCORE_HTTP_PORTS: ""
+ASPNETCORE_FORWARDEDHEADERS_ENABLED: "true"
+Kestrel__Endpoints__Gateways__Url: {{ include "activeactive.scheme" . }}://0.0.0.0:8080
+{{- if (.Values.tls).enabled }}
+Kestrel__Endpoints__Gateways__Certificate__Path: /secrets/service.pem
+Kestrel__Endpoints__Gateways__Certificate__KeyPath: /secrets/service.pem
 {{- end }}
 {{- end }}
 

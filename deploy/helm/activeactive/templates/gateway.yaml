@@ -42,7 +42,7 @@ spec:
           {{- include "activeactive.container" (list . .Values.gateway) | nindent 10 }}
           env:
             {{- $settings := include "activeactive.gatewaySettings" . | fromYaml }}
-            {{- $env := include "activeactive.gatewayEnv" . | fromJson }}
+            {{- $env := include "activeactive.callerEnv" (list . .Values.gateway) | fromJson }}
             {{- include "activeactive.env" (list $env .Values.gateway.env $settings .Values.gateway.settings) | trim | nindent 12 }}
           ports:
             - { name: http, containerPort: 8080 }

@@ -28,6 +28,9 @@ spec:
             - create
             - --wait=60
             - --groups={{ .Values.groups.count }}
+            {{- with (.Values.application).serviceId }}
+            - {{ printf "--service-id=%s" . | toJson }}
+            {{- end }}
             - --arbiter={{ join "," .Values.arbiter.endpoints }}
             {{- $options := dict "userName" "user" "passwordFile" "password-file" "authorityFile" "authority" "certificateFile" "certificate" "privateKeyFile" "private-key" }}
             {{- range $key, $option := $options }}
@@ -37,11 +40,11 @@ spec:
             {{- end }}
             {{- $stores := dict }}
             {{- range $id, $site := omit .Values.sites (include "activeactive.farSite" .) }}
-            {{- $_ := set $stores (printf "STORE_%s" $id) $site.store }}
+            {{- $_ := set $stores (printf "STORE_%s" $id) (include "activeactive.store" (list $ $site) | mustFromJson) }}
             - --store={{ $id }}=$STORE_{{ $id }}
             {{- end }}
           env:
-            {{- include "activeactive.env" (list .Values.env .Values.silo.env (pick .Values.silo.settings "Silo__ServiceId") .Values.groups.env $stores) | trim | nindent 12 }}
+            {{- include "activeactive.env" (list .Values.env .Values.silo.env (pick .Values.silo.settings "Silo__ServiceId" "ActiveActive__Silo__ServiceId") .Values.groups.env $stores) | trim | nindent 12 }}
           resources:
             requests: { cpu: 100m, memory: 128Mi }
             limits: { memory: 512Mi }

@@ -1,5 +1,6 @@
 {{- include "activeactive.check" . }}
 {{- $name := printf "%s-silo" (include "activeactive.name" .) }}
+{{- $hasRoutes := eq ((.Values.application).routesIn | default "") "silo" }}
 {{- $isAtNode := eq .Values.silo.address "node" }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -45,13 +46,17 @@ spec:
         - name: silo
           {{- include "activeactive.container" (list . .Values.silo) | nindent 10 }}
           env:
-            {{- $settings := include "activeactive.siloSettings" . | fromYaml }}
+            {{- $settings := include "activeactive.prefixed" (list . (include "activeactive.siloSettings" .)) | fromYaml }}
+            {{- if $hasRoutes }}{{ $settings = merge $settings (include "activeactive.routeSettings" . | fromYaml) }}{{ end }}
             {{- include "activeactive.env" (list .Values.env .Values.silo.env $settings .Values.silo.settings) | trim | nindent 12 }}
           ports:
             - { name: silo, containerPort: 11111{{ if $isAtNode }}, hostPort: 11111{{ end }} }
             - { name: clients, containerPort: 30000{{ if $isAtNode }}, hostPort: 30000{{ end }} }
             - { name: site-link, containerPort: 8443{{ if $isAtNode }}, hostPort: 8443{{ end }} }
             - { name: operations, containerPort: 8081 }
+            {{- if $hasRoutes }}
+            - { name: routes, containerPort: 8080 }
+            {{- end }}
           # The port opens once the silo has joined its cluster.
           startupProbe:
             httpGet: { path: /healthz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }

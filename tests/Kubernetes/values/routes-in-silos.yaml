@@ -1,0 +1,1 @@
+application: { serviceId: orders, settingsPrefix: ActiveActive__, routesIn: silo }
