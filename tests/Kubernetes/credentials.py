@@ -1,4 +1,4 @@
-"""What each pod of the chart can read, given the secrets that deploy/make-secrets writes and the values of docs/run/kubernetes.md."""
+"""What each pod of the chart can read, given the secrets that deploy/make-secrets writes and the values of docs/reference/chart.md."""
 import json
 import os
 import re
@@ -27,7 +27,7 @@ OWN = {part: {"env": {f"OF_{part}": "x"}, "secrets": [f"of-{part}"]} for part in
 
 
 def page() -> str:
-    with open(f"{PROJECT}/docs/run/kubernetes.md") as file:
+    with open(f"{PROJECT}/docs/reference/chart.md") as file:
         return file.read()
 
 

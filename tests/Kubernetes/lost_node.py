@@ -1,4 +1,4 @@
-"""Types what docs/run/kubernetes.md says about a lost node. The controllers are real; the node is only an object, as a dead one is."""
+"""Types what docs/reference/chart.md says about a lost node. The controllers are real; the node is only an object, as a dead one is."""
 import json
 import re
 
@@ -10,7 +10,7 @@ POD = "shop-a-silo-0"
 
 def check_lost_node(cluster: Cluster) -> list[str]:
     if not (command := re.search(r"^kubectl taint nodes NODE .*[^-\n]$", page(), re.M)):
-        return ["docs/run/kubernetes.md does not say how to get the silos of a lost node back"]
+        return ["docs/reference/chart.md does not say how to get the silos of a lost node back"]
     cluster.start("kube-controller-manager", f"--kubeconfig={cluster.kubeconfig}", "--leader-elect=false", "--secure-port=0",
                   "--controllers=statefulset,serviceaccount,podgc,taint-eviction-controller")
     create({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "lost"}, "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}})

@@ -1,16 +1,23 @@
 using System.Diagnostics;
+using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Replication;
 using ActiveActive.Silo;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 /// <summary>
 /// The part of <c>activeactive check</c> that runs in the application: once its host is built, writes the <see cref="SharingReport"/> to a
 /// file and ends the process. The runtime calls it only if <c>DOTNET_STARTUP_HOOKS</c> names this assembly, and dictates its name.
 /// </summary>
-/// <remarks>Tools of other releases rely on the variable and the exit codes.</remarks>
+/// <remarks>Tools of other releases rely on the variables, the exit codes and the names of the facts.</remarks>
 internal sealed class StartupHook(string file) : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
 {
     private const int Failed = 1;
     private const int HasWarnings = 2;
+
+    /// <summary>Where <c>activeactive deploy</c> wants the facts that it writes a deployment from; null in any other run.</summary>
+    public static string? FactsFile => Environment.GetEnvironmentVariable("ACTIVEACTIVE_FACTS_FILE");
 
     /// <summary>Runs before <c>Main</c>.</summary>
     public static void Initialize()
@@ -32,6 +39,7 @@ internal sealed class StartupHook(string file) : IObserver<DiagnosticListener>, 
         try
         {
             (var lines, code) = Check(host.Services);
+            if (code != Failed && FactsFile is { } facts) File.WriteAllText(facts, FactsOf(host.Services));
             File.WriteAllLines(file, lines);
         }
         catch (Exception error)
@@ -49,6 +57,22 @@ internal sealed class StartupHook(string file) : IObserver<DiagnosticListener>, 
 
     public void OnError(Exception error)
     {
+    }
+
+    private static string FactsOf(IServiceProvider services)
+    {
+        var (settings, configuration) = (services.GetRequiredService<SiloSettings>(), services.GetRequiredService<IConfiguration>());
+        var cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value;
+        var isNamed = !string.IsNullOrWhiteSpace(configuration["ActiveActive:Silo:ServiceId"] + configuration["Silo:ServiceId"]);
+        var replicates = services.GetRequiredService<SharedGrains>().Classes.Any(grain => ReplicatedParameters.Of(grain).Any());
+        return JsonSerializer.Serialize(new
+        {
+            ServiceId = isNamed ? settings.Silo.ServiceId : null,
+            settings.Strong.Groups,
+            NeedsHub = settings.Replication.Enabled && (replicates || settings.Streams.Hub.Length > 0),
+            UsesEventHubs = settings.Streams.Hub.Length > 0,
+            OverridesCluster = (cluster.ServiceId, cluster.ClusterId) != (settings.Silo.ServiceId, settings.Silo.ClusterId),
+        });
     }
 
     private static (string[] Lines, int Code) Check(IServiceProvider services)

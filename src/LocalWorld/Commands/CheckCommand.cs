@@ -12,8 +12,9 @@ namespace ActiveActive.LocalWorld.Commands;
 /// of our library writes the report and exits as soon as the host is built.</remarks>
 internal static partial class CheckCommand
 {
+    public const int Failed = 1;
+
     private const string Library = "ActiveActive.Orleans";
-    private const int Failed = 1;
     private const int HasWarnings = 2;
     private const int KeptLines = 40;
 
@@ -34,16 +35,20 @@ internal static partial class CheckCommand
         { program, settings, environment, timeout };
         command.SetAction(async (parsed, _) =>
         {
-            var (path, given) = (parsed.GetRequiredValue(program), parsed.GetValue(settings) ?? []);
-            var (text, code) = (ProblemOfSettings(given) ?? ProblemOfProgram(path)) is { } problem ? (problem, Failed)
-                : await RunAsync(
-                    Describe(Path.GetFullPath(path), given, parsed.GetValue(environment)), TimeSpan.FromSeconds(parsed.GetValue(timeout)));
+            var path = parsed.GetRequiredValue(program);
+            var (text, code) = await CheckAsync(
+                path, parsed.GetValue(settings) ?? [], parsed.GetValue(environment), TimeSpan.FromSeconds(parsed.GetValue(timeout)));
             if (code == Failed) await parsed.InvocationConfiguration.Error.WriteLineAsync($"cannot check '{path}': {text.TrimEnd()}");
             else await parsed.InvocationConfiguration.Output.WriteAsync(text);
             return code;
         });
         return command;
     }
+
+    /// <returns>The report, or why there is none; and the command's exit code.</returns>
+    public static async Task<(string Text, int Code)> CheckAsync(string path, string[] settings, string? environment, TimeSpan timeout) =>
+        (ProblemOfSettings(settings) ?? ProblemOfProgram(path)) is { } problem ? (problem, Failed)
+            : await RunAsync(Describe(Path.GetFullPath(path), settings, environment), timeout);
 
     private static string? ProblemOfSettings(string[] settings) =>
         settings.FirstOrDefault(setting => setting.IndexOf('=') < 1 || setting.StartsWith('-')) is { } wrong

@@ -1,0 +1,88 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace ActiveActive.LocalWorld.Deploying;
+
+/// <summary>Everything that a deployment's files are made from.</summary>
+/// <param name="Name">Of its containers, images and Helm release. It stays when the project is renamed, or the volumes would not.</param>
+/// <param name="Choices">The user's.</param>
+/// <param name="Application">What the application's own code says.</param>
+/// <param name="SiloProgram">File name of the silo's assembly.</param>
+/// <param name="FrontProgram">That of the front end's; null if there is none.</param>
+/// <param name="Tag">A digest of the programs: each release has its own, and an unchanged one restarts nothing.</param>
+internal sealed partial record DeploymentPlan(
+    string Name, DeploymentChoices Choices, ApplicationFacts Application, string SiloProgram, string? FrontProgram, string Tag)
+{
+    private const int LongestName = 30;
+
+    /// <summary>Its hub's kind; null if it needs none.</summary>
+    public string? Hub() => Application.NeedsHub ? Choices.Hub : null;
+
+    /// <summary>The stages of its Dockerfile.</summary>
+    public string[] Images() => FrontProgram is null ? ["silo", "gateway", "operator"] : ["silo", "front", "gateway", "operator"];
+
+    /// <summary>What the gateways' certificates must name besides localhost.</summary>
+    public IEnumerable<string> GatewayNames() => Choices.Target == DeploymentTarget.Kubernetes
+        ? [Choices.Domain!, .. DeploymentChoices.Sites.Select(site => $"admin-{site}.{Choices.Domain}")]
+        : Choices.Hosts.Take(2).Append(Choices.Domain).OfType<string>();
+
+    /// <summary>A name that Docker, Helm and DNS all take.</summary>
+    public static string NameOf(string program)
+    {
+        var name = NoLetterOrDigit().Replace(Path.GetFileNameWithoutExtension(program).ToLowerInvariant(), "-").Trim('-');
+        if (name is not [>= 'a' and <= 'z', ..]) name = $"app-{name}";
+        return name[..Math.Min(name.Length, LongestName)].TrimEnd('-');
+    }
+
+    /// <summary>A text as one value of YAML or a Dockerfile, whatever it has in it.</summary>
+    public static string Quote(string text) => JsonSerializer.Serialize(text);
+
+    /// <summary>Why this must not be deployed, each with its remedy.</summary>
+    /// <param name="earlier">What the folder's installation has run so far; null for a new one.</param>
+    /// <param name="hasPackage">Whether the published silo has a package of ours.</param>
+    public IEnumerable<string> Problems(DeploymentPlan? earlier, Func<string, bool> hasPackage)
+    {
+        if (Application.ServiceId is null)
+            yield return "the application names no service id, and all its data is kept under one: set ActiveActive:Silo:ServiceId in "
+                + "appsettings.json. If it has data from plain Orleans, use that ServiceId, which is 'default' unless it was set.";
+        if (Application.OverridesCluster)
+            yield return "the application sets Orleans' ClusterOptions itself, which would override those of each site: remove "
+                + "Configure<ClusterOptions> and UseLocalhostClustering, and set ActiveActive:Silo:ServiceId.";
+        if (Application.UsesEventHubs && Choices.Hub != DeploymentChoices.EventHubs)
+            yield return "the application has Streams:Hub, which needs Event Hubs: add --hub event-hubs.";
+        foreach (var package in Packages().Where(package => !hasPackage(package)))
+            yield return $"with these choices, {ActiveActive.Packages.Remedy(package)}.";
+        if (earlier is null) yield break;
+
+        const string Anew = "For a new installation, name another folder with --to.";
+        if (Application.ServiceId is not null && Application.ServiceId != earlier.Application.ServiceId)
+            yield return $"the data is kept under the service id {Quote(earlier.Application.ServiceId!)}, and the application now has "
+                + $"{Quote(Application.ServiceId)}: change it back. {Anew}";
+        if (Application.Groups != earlier.Application.Groups)
+            yield return $"the installation has {earlier.Application.Groups} groups, and Strong:Groups is now {Application.Groups}: "
+                + $"change it back. {Anew}";
+        if (Choices.Target != earlier.Choices.Target)
+            yield return $"the data would stay where it is now: back it up, and restore it in the new place. {Anew}";
+        if (Choices.Store != earlier.Choices.Store)
+            yield return $"the data is in {earlier.Choices.Store}, and {Choices.Store} would start empty: back it up, and restore it "
+                + $"there. {Anew}";
+    }
+
+    private IEnumerable<string> Packages()
+    {
+        yield return Choices.Store == DeploymentChoices.Postgres ? ActiveActive.Packages.PostgreSql : ActiveActive.Packages.Redis;
+        if (Hub() == DeploymentChoices.Kafka) yield return ActiveActive.Packages.Kafka;
+        if (Hub() == DeploymentChoices.Redis && Choices.Store != DeploymentChoices.Redis) yield return ActiveActive.Packages.Redis;
+    }
+
+    [GeneratedRegex("[^a-z0-9]+")]
+    private static partial Regex NoLetterOrDigit();
+}
+
+/// <summary>What the start-up hook in the application's copy of our library reports.</summary>
+/// <param name="ServiceId">Null if its settings have none.</param>
+/// <param name="Groups">Of strong state.</param>
+/// <param name="NeedsHub">Whether it has replicated state or <paramref name="UsesEventHubs"/>.</param>
+/// <param name="UsesEventHubs">Whether it has <c>Streams:Hub</c>.</param>
+/// <param name="OverridesCluster">Whether its code replaces the service or cluster id of the settings.</param>
+internal sealed record ApplicationFacts(string? ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs, bool OverridesCluster);
