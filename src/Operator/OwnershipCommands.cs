@@ -83,6 +83,7 @@ internal sealed class OwnershipCommands
         new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).AddTo(root);
         root.Subcommands.Add(new SpreadCommand(_common, Access).Build());
         root.Subcommands.Add(new Far.FarCommands(_common, Access, LeaseSpan).Build());
+        root.Subcommands.Add(new Export.ExportCommand(_common, Access).Build());
     }
 
     private Command Show()

@@ -64,6 +64,9 @@ internal interface IFormerStates
     /// <summary>The sites that may have data, by id. It changes when a site is added: read it once for an import.</summary>
     IReadOnlyList<SiteId> Sites { get; }
 
+    /// <summary>Whether an export may have written imported states back.</summary>
+    bool WereExported => false;
+
     /// <summary>A grain's state in a site's storage; null if there is none.</summary>
     /// <param name="site">The site.</param>
     /// <param name="from">The state.</param>

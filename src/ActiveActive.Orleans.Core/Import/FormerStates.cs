@@ -25,6 +25,9 @@ internal sealed class FormerStates(
         [.. services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Append(Link.Site).Order()];
 
     /// <inheritdoc/>
+    public bool WereExported => services.GetService<StrongStateRuntime>()?.Engine.Export.HasBegun == true;
+
+    /// <inheritdoc/>
     public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class
     {
         var state = new FormerState(from.ImportFrom!, from.ImportState ?? from.Name, grain);

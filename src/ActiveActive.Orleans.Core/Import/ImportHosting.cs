@@ -34,6 +34,7 @@ internal static class ImportHosting
         silo.Services.AddSiteLinkHandler<SiteInventoryHandler>(SiteInventoryHandler.Name);
         silo.AddGrainExtension<IImportExtension, ImportExtension>();
         silo.Services.AddSingleton<ImportDesk>().AddSingleton(new OperatorsPage(ImportPages.Map));
+        Export.ExportHosting.AddTo(silo.Services);
         return silo;
     }
 }
@@ -83,19 +84,7 @@ internal static class ImportPages
 {
     public static void Map(IEndpointRouteBuilder pages)
     {
-        var import = pages.MapGroup("/import").AddEndpointFilter(async (context, next) =>
-        {
-            try
-            {
-                return await next(context);
-            }
-            catch (Exception error) when (!context.HttpContext.RequestAborted.IsCancellationRequested)
-            {
-                // The caller has the operations key, and needs the database's own message.
-                return (error is ActiveActiveException or BadHttpRequestException
-                    ? ProblemMap.From(error, isRead: true) : ProblemMap.Of(ErrorSlugs.SiteUnavailable, error.Message)).ToResult();
-            }
-        });
+        var import = pages.MapGroup("/import").AddEndpointFilter(TellFailureAsync);
         import.MapGet("", (ImportDesk desk) => desk.List());
         import.MapGet("/{grain}/keys", async (string grain, ImportDesk desk, CancellationToken stop) =>
         {
@@ -105,6 +94,20 @@ internal static class ImportPages
         });
         import.MapPost("/{grain}", (string grain, string[] keys, ImportDesk desk, CancellationToken stop) =>
             desk.ImportAsync(grain, keys, stop));
+    }
+
+    public static async ValueTask<object?> TellFailureAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        try
+        {
+            return await next(context);
+        }
+        catch (Exception error) when (!context.HttpContext.RequestAborted.IsCancellationRequested)
+        {
+            // The caller has the operations key, and needs the database's own message.
+            return (error is ActiveActiveException or BadHttpRequestException
+                ? ProblemMap.From(error, isRead: true) : ProblemMap.Of(ErrorSlugs.SiteUnavailable, error.Message)).ToResult();
+        }
     }
 
     private static async IAsyncEnumerable<StoredKey> AllAsync(IAsyncEnumerator<StoredKey> begun)

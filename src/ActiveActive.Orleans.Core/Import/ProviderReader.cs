@@ -29,6 +29,13 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
 
     private JsonGrainStorageSerializer Json => field ??= ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
 
+    /// <summary>Lets the rest of the calling method reach providers behind their stand-ins, with a state of some class.</summary>
+    public void BeginDirectUse(Type state)
+    {
+        Reading.Value = true;
+        types.Allow(state);
+    }
+
     /// <summary>The provider for transactions alone that has a name. Orleans prefers it to an ordinary one.</summary>
     public ITransactionalStateStorageFactory? TransactionalOf(string provider) =>
         (provider == ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME ? services.GetService<ITransactionalStateStorageFactory>() : null)
@@ -38,8 +45,7 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
     /// <exception cref="SiteUnavailableException">The provider did not answer, or the state is unreadable.</exception>
     public async Task<IGrainState<T>?> ReadAsync<T>(IGrainStorage? storage, FormerState state)
     {
-        Reading.Value = true;
-        types.Allow(typeof(T));
+        BeginDirectUse(typeof(T));
         try
         {
             return await (state.IsTransactional
@@ -91,7 +97,7 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
         return isNew ? null : held;
     }
 
-    private T New<T>() => typeof(T) == typeof(string) || typeof(T).IsArray || typeof(T).IsAbstract
+    public T New<T>() => typeof(T) == typeof(string) || typeof(T).IsArray || typeof(T).IsAbstract
         ? default! : services.GetRequiredService<IActivatorProvider>().GetActivator<T>().Create();
 
     /// <summary>Whether an object is like two new ones wherever those are like each other: an initial Guid differs every time.</summary>
@@ -101,7 +107,7 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
             : JsonNode.DeepEquals(found, one) || !JsonNode.DeepEquals(one, other);
 
     /// <returns>Null if it cannot be stored, as may be so with an object that is still blank.</returns>
-    private JsonNode? PictureOf<T>(T? state)
+    public JsonNode? PictureOf<T>(T? state)
     {
         try
         {

@@ -25,6 +25,9 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
     public bool IsUnread(string provider) => grains.Options.Import == SharingImport.None && providers.IsDatabase(provider);
 
     /// <inheritdoc/>
+    public bool IsDatabase(string provider) => providers.IsDatabase(provider);
+
+    /// <inheritdoc/>
     public async Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain)
     {
         foreach (var site in services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Prepend(Link.Site))

@@ -28,7 +28,8 @@ internal sealed class SiteProviders(
 
     /// <summary>The forms in which strong state keeps a provider's states.</summary>
     public static StorageForms FormsOf(IGrainStorage? provider, IServiceProvider services) =>
-        (provider as StrongGrainStorage)?.Forms ?? new(services, SerializerOf((provider as MovingStorage)?.Own ?? provider));
+        (provider as StrongGrainStorage)?.Forms ?? new(
+            services, SerializerOf((provider as MovingStorage)?.Own ?? provider) is { } own ? StateClassHosting.AsConfigured(own) : null);
 
     public StorageForms FormsOf(string provider) => _forms.GetOrAdd(provider, name => FormsOf(Named(name), services));
 
@@ -70,11 +71,11 @@ internal sealed class SiteProviders(
             ? DeclaredState.Of(grainClass).Append(new(Undeclared, Undeclared, typeof(object))) : DeclaredState.Of(grainClass);
 
     /// <summary>Providers have no common way to tell it, but keep it in a field, or in their options.</summary>
-    private static IGrainStorageSerializer? SerializerOf(IGrainStorage? provider)
+    public static IGrainStorageSerializer? SerializerOf(IGrainStorage? provider)
     {
         foreach (var value in OrleansRegistrations.FieldsOf(provider?.GetType()).Select(field => field.GetValue(provider)))
             if ((value as IGrainStorageSerializer ?? (value as IStorageProviderSerializerOptions)?.GrainStorageSerializer) is { } found)
-                return StateClassHosting.AsConfigured(found);
+                return found;
         return null;
     }
 

@@ -15,6 +15,9 @@ internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IService
     /// <inheritdoc/>
     public bool UsesStorageProvider => original is not null;
 
+    /// <summary>Whether it stores a grain's events, and not its latest state.</summary>
+    public bool KeepsEvents => original is LogStorage;
+
     /// <summary>Covers the providers that have been registered so far. Safe to call again.</summary>
     public static void Install(IServiceCollection services)
     {

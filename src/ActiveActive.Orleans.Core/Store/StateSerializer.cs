@@ -42,10 +42,14 @@ public sealed class StateSerializer : IGrainStorageSerializer
     /// <summary>Reads pre-migration state in Orleans' JSON and binary formats; if null, such state is rejected.</summary>
     internal Lazy<(IGrainStorageSerializer Json, IGrainStorageSerializer Binary)>? Former { get; init; }
 
+    /// <summary>What the provider writes with in plain Orleans.</summary>
+    internal IGrainStorageSerializer Plain => Replaced ?? Former!.Value.Json;
+
     /// <inheritdoc/>
     /// <exception cref="StoredStateException">The state is too large, or would not round-trip.</exception>
     public BinaryData Serialize<T>(T? input)
     {
+        if (PlainPass.Current is not null) return Plain.Serialize(input);
         var pass = StatePass.Current;
         if (pass is not null) _states.Follow(pass.Before, input);
         try
@@ -68,6 +72,12 @@ public sealed class StateSerializer : IGrainStorageSerializer
     {
         ArgumentNullException.ThrowIfNull(input);
         var bytes = input.ToMemory().Span;
+        if (PlainPass.Current is { } plain)
+        {
+            if (bytes is not [Format, ..]) return ReadFormer<T>(input, bytes is [var mark, ..] ? mark : default);
+            plain.HasMetOurFormat = true;
+        }
+
         if (bytes.Length > _maxBytes) throw Refusal($"{bytes.Length} bytes are more than Store:MaxStateBytes ({_maxBytes}).");
         try
         {
@@ -101,6 +111,20 @@ public sealed class StateSerializer : IGrainStorageSerializer
         if (StatePass.Current is { } pass) pass.Refusal = refusal;
         return refusal;
     }
+}
+
+/// <summary>Has a <see cref="StateSerializer"/> write for plain Orleans during one call, bypassing the provider between them.</summary>
+internal sealed class PlainPass
+{
+    private static readonly AsyncLocal<PlainPass?> Of = new();
+
+    public static PlainPass? Current => Of.Value;
+
+    /// <summary>Whether it has read something that plain Orleans cannot.</summary>
+    public bool HasMetOurFormat { get; set; }
+
+    /// <summary>Begins one; it ends with the caller's method.</summary>
+    public static PlainPass Begin() => Of.Value = new();
 }
 
 /// <summary>Stored bytes cannot be read by this version, or a state cannot be stored within its bounds. The store is unchanged.</summary>

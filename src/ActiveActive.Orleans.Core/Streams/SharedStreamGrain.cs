@@ -26,13 +26,17 @@ internal interface ISharedStreamGrain : IGrainWithStringKey
     /// <summary>Says that it is among the <see cref="BusyStreams"/>.</summary>
     [Alias("Wake")]
     Task WakeAsync();
+
+    /// <summary>The subscribers that have yet to get some of its events.</summary>
+    [Alias("ListBehind"), ReadOnly]
+    Task<Subscriber[]> ListBehindAsync();
 }
 
 /// <inheritdoc cref="ISharedStreamGrain"/>
 [GrainType("aa.stream"), GlobalSingleInstance, Reentrant]
 internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
 {
-    private const string SubscribersName = "subscribers";
+    public const string SubscribersName = "subscribers";
 
     /// <summary>What was delivered in this time before a holder is lost is delivered again.</summary>
     private static readonly TimeSpan SaveWithin = TimeSpan.FromMilliseconds(200);
@@ -43,6 +47,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     private readonly SemaphoreSlim _writer = new(1);
     private readonly CancellationTokenSource _stopping = new();
     private readonly GrainCells _cells;
+    private readonly ExportPause _export;
     private readonly StreamBacklog _backlog;
     private readonly DeliveryContext _stream;
     private (List<Publication> Waiting, Task Done)? _nextCommit;
@@ -60,6 +65,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
             $"silo {settings.Silo.Name} does not share the stream provider '{id.ProviderName}'. "
             + "Give all silos the same providers and section Sharing.");
         _cells = new(runtime.Engine, GrainContext.GrainId, activation.UseRecords());
+        _export = runtime.Engine.Export;
         _backlog = new(_cells, _deliveries.Values, settings.Streams.MaxBacklogBytes, time);
         _stream = new(
             id, provider, activation, _backlog.Log, orleans, runtime.Engine.Locator, audience, reports, time, SaveSoon,
@@ -115,6 +121,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     /// <inheritdoc/>
     public Task PublishAsync(Publication[] publications)
     {
+        _export.RequireOpen();
         foreach (var publication in publications) _backlog.Require(publication);
         var (waiting, done) = _nextCommit ??= ([], WriteAsync(CommitAsync));
         waiting.AddRange(publications);
@@ -125,6 +132,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     public Task SubscribeAsync(Subscriber subscriber) => WriteAsync(async () =>
     {
         if (_deliveries.ContainsKey(subscriber.Key)) return;
+        _export.RequireOpen();
         subscriber = subscriber with { From = _backlog.Log.Head.End };
         await StoreAsync(_explicit with { All = [.. _explicit.All, subscriber] });
         Add(subscriber, isImplicit: false, StreamProgress.Undecided);
@@ -143,6 +151,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     public Task UnsubscribeAsync(Guid id, string site) => WriteAsync(async () =>
     {
         if (_explicit.All.Where(one => one.Id == id).MaxBy(one => one.Site == site) is not { } leaving) return;
+        _export.RequireOpen();
         await StoreAsync(_explicit with { All = [.. _explicit.All.Where(one => one != leaving)] });
         Remove(leaving.Key);
         _stream.Reports.OnUnsubscribed(_stream.Id, id);
@@ -158,6 +167,13 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         _backlog.IsBusy = true;
         return Task.CompletedTask;
     }
+
+    /// <inheritdoc/>
+    public Task<Subscriber[]> ListBehindAsync() => Task.FromResult<Subscriber[]>(
+    [
+        .. _deliveries.Values.Where(one => Math.Max(one.Position, one.Subscriber.From) < _backlog.Log.Head.End)
+            .Select(one => one.Subscriber),
+    ]);
 
     private async Task CommitAsync()
     {
@@ -189,6 +205,8 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
 
     private async Task StoreAsync(Subscribers next)
     {
+        // Orleans' store may have exported subscriptions, which must not come back.
+        if (_export.HasBegun) next = next with { IsImported = true };
         await _cells.WriteAsync(SubscribersName, next is { IsImported: false, All: [] } ? [] : next.Encode(), StateRecord.AnyETag);
         _explicit = next;
     }

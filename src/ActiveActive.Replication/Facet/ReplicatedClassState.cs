@@ -138,7 +138,9 @@ internal sealed class ReplicatedClassState<T>(
         // A grain that was imported before a site came has what all sites shared.
         var isFirst = missing.Length == sites.Count;
         foreach (var site in missing)
-            found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
+            // After an export a new site finds this very state in the database, which would add up with itself.
+            found.Add((site, !isFirst && former.WereExported ? null
+                : await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
         // Nothing is stored for a grain that was only read.
         if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
         else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));

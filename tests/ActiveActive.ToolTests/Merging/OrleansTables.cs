@@ -19,10 +19,15 @@ internal static class OrleansTables
         ('ReadFromStorageKey', 'SELECT PayloadBinary, now() AS ReadTime, Version FROM OrleansStorage
             WHERE GrainIdHash = @GrainIdHash AND GrainTypeHash = @GrainTypeHash AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
                 AND GrainTypeString = @GrainTypeString AND GrainIdExtensionString IS NOT DISTINCT FROM @GrainIdExtensionString AND ServiceId = @ServiceId'),
-        ('WriteToStorageKey', 'INSERT INTO OrleansStorage
+        ('WriteToStorageKey', 'WITH updated AS (UPDATE OrleansStorage SET PayloadBinary = @PayloadBinary, Version = Version + 1
+            WHERE GrainIdHash = @GrainIdHash AND GrainTypeHash = @GrainTypeHash AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
+                AND GrainIdExtensionString IS NOT DISTINCT FROM @GrainIdExtensionString AND ServiceId = @ServiceId
+                AND Version = @GrainStateVersion::int RETURNING Version),
+            inserted AS (INSERT INTO OrleansStorage
                 (GrainIdHash, GrainIdN0, GrainIdN1, GrainTypeHash, GrainTypeString, GrainIdExtensionString, ServiceId, PayloadBinary, Version)
             SELECT @GrainIdHash, @GrainIdN0, @GrainIdN1, @GrainTypeHash, @GrainTypeString, @GrainIdExtensionString, @ServiceId, @PayloadBinary, 1
-            WHERE @GrainStateVersion::int IS NULL RETURNING Version AS NewGrainStateVersion'),
+            WHERE @GrainStateVersion::int IS NULL RETURNING Version)
+            SELECT Version AS NewGrainStateVersion FROM updated UNION ALL SELECT Version FROM inserted'),
         ('ClearStorageKey', 'UPDATE OrleansStorage SET PayloadBinary = NULL, Version = Version + 1
             WHERE GrainIdHash = @GrainIdHash AND GrainTypeHash = @GrainTypeHash AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
                 AND GrainIdExtensionString IS NOT DISTINCT FROM @GrainIdExtensionString AND ServiceId = @ServiceId AND Version = @GrainStateVersion

@@ -35,6 +35,8 @@ internal sealed record Scene(OperatedSites World, string[] Line, Func<Task> GoOn
             "backup check" => Running("backup", "check", file),
             "spread" => Running(["spread", "--site", "a", "--over", "0,1", .. world.With("")]),
             "import" => Running(await ImportAsync(world)),
+            "export" => new(
+                world, ["export", "--partial", .. SilosOf(world)], () => world.OperateAsync(["export", "--cancel", .. SilosOf(world)])),
             "restore" => await RestoreAsync(world, file),
             "repair" => Stopped(await world.StopAsync(), ["repair", "--reason", "power", .. world.With("ab")]),
             "take-over" => Stopped("ab", await TakeOverAsync(world)),
@@ -56,10 +58,14 @@ internal sealed record Scene(OperatedSites World, string[] Line, Func<Task> GoOn
     private static async Task<string[]> ImportAsync(OperatedSites world)
     {
         await File.WriteAllLinesAsync($"{world.Folder}/keys", ["2", "3", "4"]);
+        return ["import", EveryKind.Changed, "--keys", $"{world.Folder}/keys", .. SilosOf(world)];
+    }
+
+    private static string[] SilosOf(OperatedSites world)
+    {
         var silos = world.Running.Select(site =>
             site.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
-        return ["import", EveryKind.Changed, "--keys", $"{world.Folder}/keys", "--silo", string.Join(',', silos), "--key-file",
-            $"{world.Folder}/key"];
+        return ["--silo", string.Join(',', silos), "--key-file", $"{world.Folder}/key"];
     }
 
     private static async Task<Scene> RestoreAsync(OperatedSites before, string file)

@@ -65,6 +65,8 @@ public static class StrongStateHostingExtensions
         builder.AddPlacement();
         services.AddSingleton<StrongRedirects>().AddSingleton<OneWayCalls>().AddSingleton<StatelessWorkers>();
         services.AddSingleton<IConfigureGrainTypeComponents>(provider => provider.GetRequiredService<StatelessWorkers>());
+        services.AddGrainService<PauseService>().AddSingleton<PausedGrains>()
+            .AddSingleton<IConfigureGrainTypeComponents>(provider => provider.GetRequiredService<PausedGrains>());
         builder.AddIncomingGrainCallFilter<StrongIncomingFilter>().AddCallOutcomes();
         // During a handover a waiting call passes from the grain to a relay, perhaps back, and on to the next holder.
         builder.Configure<SiloMessagingOptions>(o => o.MaxForwardCount = Math.Max(o.MaxForwardCount, 8));

@@ -24,6 +24,14 @@ internal interface IGroupRecordsGrain : IGrainWithStringKey
     /// </summary>
     [Alias("Nudge")]
     Task NudgeAsync();
+
+    /// <inheritdoc cref="CellListing.ReadAsync"/>
+    [Alias("List")]
+    Task<ListedCells> ListAsync(long after);
+
+    /// <inheritdoc cref="CellListing.PeekAsync"/>
+    [Alias("Peek")]
+    Task<ReadOnlyMemory<byte>> PeekAsync(string cell);
 }
 
 /// <inheritdoc cref="IGroupRecordsGrain"/>
@@ -40,7 +48,11 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
     public Task<StateRecord> ReadAsync(string cell) => UseAsync(records => records.ReadAsync(cell));
 
     /// <inheritdoc/>
-    public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag) => UseAsync(records => records.WriteAsync(cell, bytes, eTag));
+    public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag)
+    {
+        runtime.Engine.Export.RequireOpen();
+        return UseAsync(records => records.WriteAsync(cell, bytes, eTag));
+    }
 
     /// <inheritdoc/>
     public Task<StateRecord> SeedAsync(string cell, byte[] bytes) => UseAsync(records => records.SeedAsync(cell, bytes));
@@ -60,6 +72,17 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
             if (lease.Held.Holder.Trimmable == lease.Held.Holder.Committed)
                 return;
         await CellWriter.CommitWithoutStateAsync(runtime.Engine, lease.Held, []);
+    }
+
+    public Task<ListedCells> ListAsync(long after) => ListAsync(cells => cells.ReadAsync(after));
+
+    public Task<ReadOnlyMemory<byte>> PeekAsync(string cell) => ListAsync(cells => cells.PeekAsync(cell));
+
+    private async Task<T> ListAsync<T>(Func<CellListing, Task<T>> read)
+    {
+        var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
+        await lease.RequireAsync();
+        return await read(new(runtime.Engine, lease.Held));
     }
 
     private async Task<T> UseAsync<T>(Func<HeldRecords, Task<T>> use)

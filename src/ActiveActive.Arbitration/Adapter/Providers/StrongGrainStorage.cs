@@ -125,6 +125,8 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     {
         try
         {
+            // An export may have left a row in a site that this one does not ask.
+            if (Runtime.Engine.Export.HasBegun && Former?.IsDatabase(provider) == true) return true;
             return Former is not null && (Former.IsUnread(provider) || await Former.ReadAsync<T>(provider, state, grain) is not null);
         }
         catch (ActiveActiveException)

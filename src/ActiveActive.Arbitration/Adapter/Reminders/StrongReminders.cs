@@ -197,7 +197,11 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     {
         return CallEffects.OfWrite(WriteAsync());
 
-        async Task WriteAsync() => await change(await OpenAsync(_runtime.GroupOf(grain)));
+        async Task WriteAsync()
+        {
+            Engine.Export.RequireOpen();
+            await change(await OpenAsync(_runtime.GroupOf(grain)));
+        }
     }
 
     private async Task<GroupReminders> ReadAsync(GroupId group)
@@ -295,6 +299,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
                 && _groups.TryRemove(KeyValuePair.Create(group, opening))) over.Close();
         if (isSetBack)
             foreach (var reminders in Open) reminders.Adopt(now, LeaveOut);
+        if (Engine.Export.IsOn) return;
         bool isMore;
         do
         {

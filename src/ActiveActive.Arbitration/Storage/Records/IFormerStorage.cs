@@ -10,6 +10,9 @@ internal interface IFormerStorage
     /// <summary>Whether it is a database that this silo does not import from, as one with older settings still may.</summary>
     bool IsUnread(string provider);
 
+    /// <summary>Whether the application has a database of its own under that name.</summary>
+    bool IsDatabase(string provider);
+
     /// <summary>The forms in which strong state keeps a provider's states.</summary>
     StorageForms FormsOf(string provider);
 }

@@ -28,6 +28,14 @@ internal sealed record StateRecord([property: Id(0)] long Index, [property: Id(1
     /// <inheritdoc cref="CellOf"/>
     public static string SuffixOf(string state) =>
         $"|{state.Replace("%", "%25", StringComparison.Ordinal).Replace("|", "%7C", StringComparison.Ordinal)}";
+
+    /// <returns>False for a cell of the group itself.</returns>
+    public static bool TryParseCell(string cell, out GrainId grain, out string state)
+    {
+        var end = cell.LastIndexOf('|');
+        (grain, state) = (default, Uri.UnescapeDataString(cell[(end + 1)..]));
+        return end > 0 && GrainId.TryParse(cell[..end], null, out grain);
+    }
 }
 
 /// <summary>Reads and writes the strong states of one group, by the names of their cells.</summary>

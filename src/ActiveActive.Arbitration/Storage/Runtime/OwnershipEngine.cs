@@ -42,6 +42,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         metrics.Observe(waiting);
         Format = new(this, arbiter, logger);
         Sites = new(this, arbiter);
+        Export = new(logger);
         _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
         _ownership = CreateOwnership();
         (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
@@ -62,6 +63,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     public GroupStores Stores { get; }
     public StrongFormat Format { get; }
     public SiteList Sites { get; }
+    public ExportPause Export { get; }
 
     public WaitingWork Waiting { get; }
 

@@ -36,6 +36,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             LogArbiterSilent(logger, "a read", read.Reason);
         }
 
+        // Before a group can be taken on the strength of this listing.
+        if (read.IsAvailable) engine.Export.OnListed(read.Entries);
         ListedSites? sites = null;
         engine.Step(now =>
         {

@@ -1,0 +1,96 @@
+using System.Collections.Concurrent;
+using ActiveActive.Arbitration;
+using ActiveActive.SiteLink;
+
+namespace ActiveActive.Silo.Export;
+
+/// <summary>
+/// One site's part in <c>operator export</c> (O11): writes all shared data through this site's providers, a page for each request. It
+/// keeps no progress, since a row that has the data already is not written again. Thread-safe.
+/// </summary>
+internal sealed class ExportDesk(
+    StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, StrongStateRuntime runtime,
+    IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses)
+{
+    /// <summary>Some providers insert a row twice if two writers find none.</summary>
+    private readonly ConcurrentDictionary<(string Kind, int Part), SemaphoreSlim> _turns = new();
+
+    private Dictionary<string, int> Parts => new()
+    {
+        ["strong"] = runtime.Groups, ["replicated"] = replicated.Partitions, ["reminders"] = reminders.Ranges, ["site"] = 1,
+    };
+
+    private PauseRecord Pause => runtime.Engine.Export.Known;
+
+    public ExportingSite Describe() =>
+        new(link.Site, [link.Site, .. runtime.Engine.Sites.Members(link.Peers.Select(peer => peer.Site))], Parts, Name(Pause.Stage));
+
+    /// <returns>The revision of the record.</returns>
+    public async Task<long> PauseAsync(string stage, CancellationToken cancellationToken)
+    {
+        var wanted = Parse("stage", stage, [ExportStage.Over, ExportStage.Draining, ExportStage.Closed]);
+        return (await ExportPause.SetAsync(arbiter, wanted, cancellationToken)).Revision;
+    }
+
+    /// <summary>Has every silo of the site read the pause, and deactivate the application's grains during one.</summary>
+    public async Task<SiteSweep> SweepAsync()
+    {
+        var members = silos.GetApproximateSiloStatuses().Where(silo => silo.Value != SiloStatus.Dead).ToArray();
+        var all = await Task.WhenAll(
+            members.Where(silo => silo.Value == SiloStatus.Active).Select(silo => pauses.At(silo.Key).SweepAsync()));
+        var active = all.Sum(silo => (long)silo.Active);
+        var waitsFor = members.Any(silo => silo.Value != SiloStatus.Active) ? $"a silo of site {link.Site} is starting or stopping"
+            : active == 0 && runtime.Engine.Export.IsOn ? await replicated.FindUnsettledAsync() : null;
+        return new(
+            [.. all.Select(silo => silo.Pause.Revision).Distinct()], active, all.Sum(silo => silo.Begun),
+            all.OrderByDescending(silo => silo.Active).Select(silo => silo.Grain).FirstOrDefault(grain => grain is not null), waitsFor);
+    }
+
+    /// <summary>Does one page of a part.</summary>
+    /// <exception cref="ActiveActiveException">The page cannot be read; safe to repeat.</exception>
+    public async Task<StepReport> StepAsync(string pass, string kind, int part, string? after, CancellationToken cancellationToken)
+    {
+        var step = new ExportStep(Parse("pass", pass, Enum.GetValues<ExportPass>()), cancellationToken);
+        if (part < 0 || part >= Parts.GetValueOrDefault(kind))
+            throw new InvalidRequestException("part", $"there is no part {part} of '{kind}'.");
+        if (step.UsesProviders && Pause.Stage != ExportStage.Closed)
+            throw new ConflictException("the application is not paused: somebody has cancelled the export, or begun another.");
+        var turn = _turns.GetOrAdd((kind, part), _ => new(1));
+        await turn.WaitAsync(cancellationToken);
+        try
+        {
+            return step.Report(await (kind switch
+            {
+                "strong" => strong.RunAsync(step, part, after),
+                "replicated" => replicated.RunAsync(step, part, after),
+                "reminders" => reminders.RemoveStaleAsync(step, part),
+                _ => leftovers.NameAsync(step),
+            }));
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    private static string Name<T>(T value) where T : Enum => value.ToString().ToLowerInvariant();
+
+    private static T Parse<T>(string field, string text, T[] allowed) where T : Enum =>
+        Array.FindIndex(allowed, one => Name(one) == text) is >= 0 and var index
+            ? allowed[index] : throw new InvalidRequestException(field, $"'{text}' is none of {string.Join(", ", allowed.Select(Name))}.");
+}
+
+/// <summary>What <c>operator export</c> has to ask of a site.</summary>
+/// <param name="Site">The site.</param>
+/// <param name="Sites">All that take part.</param>
+/// <param name="Parts">How many parts each kind of data has.</param>
+/// <param name="Stage">The <see cref="ExportStage"/>.</param>
+internal sealed record ExportingSite(SiteId Site, IReadOnlyList<SiteId> Sites, IReadOnlyDictionary<string, int> Parts, string Stage);
+
+/// <summary>The <see cref="SiloSweep"/>s of a site.</summary>
+/// <param name="Revisions">Those of the pause that its silos know.</param>
+/// <param name="Active">Grains that were active.</param>
+/// <param name="Begun">Activations during pauses.</param>
+/// <param name="Grain">One of either.</param>
+/// <param name="WaitsFor">What else may yet change its data; null if nothing.</param>
+internal sealed record SiteSweep(IReadOnlyList<long> Revisions, long Active, long Begun, string? Grain, string? WaitsFor);

@@ -1,0 +1,37 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
+
+namespace ActiveActive.Silo.Export;
+
+/// <summary><c>/export</c> on the operations listener, for <c>operator export</c>; requires the key.</summary>
+internal static class ExportHosting
+{
+    public static void AddTo(IServiceCollection services) =>
+        services.AddSingleton<ExportDesk>(Compose).AddSingleton(new OperatorsPage(Map));
+
+    /// <summary>Its parts are no services: they cannot be made in a silo without strong state.</summary>
+    private static ExportDesk Compose(IServiceProvider services)
+    {
+        if (services.GetService<StrongStateRuntime>() is null)
+            throw new ConflictException("an export pauses the application through the arbiter, and this silo has none: set Arbiter:Kind.");
+        var (routes, writer) = (Make<ExportRoutes>(), Make<ProviderWriter>());
+        var (replicated, reminders) = (Make<ReplicatedExport>(routes, writer), Make<ReminderExport>(routes));
+        var strong = Make<StrongExport>(routes, writer, replicated, reminders, Make<StreamExport>(routes, writer));
+        return Make<ExportDesk>(strong, replicated, reminders, Make<SiteLeftovers>(routes));
+
+        T Make<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(services, parts);
+    }
+
+    private static void Map(IEndpointRouteBuilder pages)
+    {
+        // Resolved behind the filter, which tells the caller why there is no desk.
+        var (export, services) = (pages.MapGroup("/export").AddEndpointFilter(ImportPages.TellFailureAsync), pages.ServiceProvider);
+        export.MapGet("", () => Desk().Describe());
+        export.MapPut("/pause/{stage}", (string stage, CancellationToken stop) => Desk().PauseAsync(stage, stop));
+        export.MapPost("/sweep", () => Desk().SweepAsync());
+        export.MapPost("/{pass}/{kind}/{part:int}", (string pass, string kind, int part, string? after, CancellationToken stop) =>
+            Desk().StepAsync(pass, kind, part, after, stop));
+
+        ExportDesk Desk() => services.GetRequiredService<ExportDesk>();
+    }
+}

@@ -1,0 +1,110 @@
+namespace ActiveActive.Silo.Export;
+
+/// <summary>Counts what becomes of the records of one page. Thread-safe.</summary>
+internal sealed class ExportStep(ExportPass pass, CancellationToken cancellationToken)
+{
+    /// <summary>The command asks for four pages at once, and a provider's pool of connections has to serve them all.</summary>
+    private const int AtOnce = 8;
+
+    /// <summary>Libraries make up any number of grain types.</summary>
+    private const int MostLines = 200;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(Fate, string), ExportLine> _lines = [];
+    private int _written;
+
+    public ExportPass Pass => pass;
+
+    public bool UsesProviders => pass >= ExportPass.Write;
+
+    public CancellationToken Stopping => cancellationToken;
+
+    /// <summary>Runs some work for each record, a few at a time.</summary>
+    public Task ForEachAsync<T>(IEnumerable<T> records, Func<T, Task> work) => Parallel.ForEachAsync(
+        records, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
+        async (record, _) => await work(record));
+
+    /// <summary>Carries one record. If it cannot be carried, or fails, that is counted and holds up no other.</summary>
+    /// <param name="subject">Its kind, of which there are few.</param>
+    /// <param name="to">Where it goes.</param>
+    /// <param name="record">Names it.</param>
+    /// <param name="carry">Says whether its row differs, and null if there is nothing to carry.</param>
+    public async Task CarryAsync(string subject, string to, object record, Func<Task<bool?>> carry)
+    {
+        try
+        {
+            if (await carry() is not { } differs) return;
+            if (differs && pass == ExportPass.Check)
+                Add(Fate.Failed, subject, record, $"{to} does not return what was written. Another grain's state may have the same row: "
+                    + "SQL providers do not record the class, and take the keys '012' and '12' for one. Or another program writes there");
+            else Add(Fate.Carried, subject, record, to);
+            if (differs && pass == ExportPass.Write) Interlocked.Increment(ref _written);
+        }
+        catch (Exception error) when (error is FormatException or StateUnreadableException or StateNotKeptException)
+        {
+            Leave(subject, record, error.Message);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException && !cancellationToken.IsCancellationRequested)
+        {
+            Add(Fate.Failed, subject, record, error.Message);
+        }
+    }
+
+    /// <summary>Names what cannot be carried, with the remedy.</summary>
+    public void Leave(string subject, object record, string reason, long count = 1) => Add(Fate.Left, subject, record, reason, count);
+
+    /// <summary>The same for what the running application may yet resolve.</summary>
+    public void Await(string subject, object record, string reason, long count = 1) => Add(Fate.Pending, subject, record, reason, count);
+
+    public StepReport Report(string? next)
+    {
+        lock (_gate) return new(next, _written, [.. _lines.Values]);
+    }
+
+    private void Add(Fate fate, string subject, object record, string detail, long count = 1)
+    {
+        lock (_gate)
+        {
+            if (_lines.Count >= MostLines && !_lines.ContainsKey((fate, subject))) subject = "others";
+            _lines[(fate, subject)] = _lines.TryGetValue((fate, subject), out var line) ? line with { Count = line.Count + count }
+                : new(fate.ToString().ToLowerInvariant(), subject, count, $"{record}", detail);
+        }
+    }
+
+    private enum Fate
+    {
+        Carried,
+        Pending,
+        Left,
+        Failed,
+    }
+}
+
+/// <summary>One walk over all data.</summary>
+internal enum ExportPass
+{
+    /// <summary>Only looks.</summary>
+    Plan,
+
+    /// <summary>Also completes the imports of replicated states, as any call to their grains would.</summary>
+    Prepare,
+
+    Write,
+
+    /// <summary>Reads back what was written.</summary>
+    Check,
+}
+
+/// <summary>What became of a page.</summary>
+/// <param name="Next">Where the next begins; null after the last.</param>
+/// <param name="Written">How many rows were written or removed.</param>
+/// <param name="Lines">Its records.</param>
+internal sealed record StepReport(string? Next, int Written, IReadOnlyList<ExportLine> Lines);
+
+/// <summary>Records of one kind and fate.</summary>
+/// <param name="Fate"><c>carried</c>, <c>pending</c>, <c>left</c> or <c>failed</c>.</param>
+/// <param name="Subject">The kind.</param>
+/// <param name="Count">How many.</param>
+/// <param name="Example">The first.</param>
+/// <param name="Detail">Where that goes, or why not.</param>
+internal sealed record ExportLine(string Fate, string Subject, long Count, string Example, string Detail);

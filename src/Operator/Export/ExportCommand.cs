@@ -1,0 +1,140 @@
+using System.CommandLine;
+using System.Globalization;
+using ActiveActive.Arbitration;
+using ActiveActive.Client.Admin;
+using ActiveActive.Client.Commands;
+using ActiveActive.Client.Terminal;
+using ActiveActive.Client.World;
+using ActiveActive.Operator.Ownership;
+using Spectre.Console;
+
+namespace ActiveActive.Operator.Export;
+
+/// <summary><c>export</c>: pauses the application, and writes its shared data back through its own providers (O11).</summary>
+/// <param name="common">The options of every command.</param>
+/// <param name="access">Finds the arbiter.</param>
+internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, OwnershipAccess> access)
+{
+    private const string StaysPaused = "The application is paused: run this again to go on, or add --cancel to let it run.";
+
+    /// <summary>Listing a site's store, or waiting for a slow database, can take this long.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+
+    private readonly Option<string?> _silos = new("--silo")
+    { Description = "operations address of one silo per site (default: the local world's)", HelpName = "URL,URL" };
+    private readonly Option<bool> _plan = new("--plan") { Description = "only list what would be carried, and what cannot be" };
+    private readonly Option<bool> _partial = new("--partial") { Description = "go on without what cannot be carried" };
+    private readonly Option<bool> _cancel = new("--cancel")
+    { Description = "let the application run again; with --arbiter and no --silo, this needs no running silo" };
+
+    public Command Build()
+    {
+        var command = new Command(
+            "export", "Write shared state, journals and reminders back through the application's own providers, for plain Orleans. Stop "
+                + "all callers first. The application stays paused afterwards. Safe to interrupt and rerun. Exits 1 if anything was not "
+                + "carried, except what --partial leaves out.")
+        { _silos, _plan, _partial, _cancel };
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken stop)
+    {
+        var (screen, world, named) = (common.Screen(parsed), common.World(parsed), parsed.GetValue(_silos));
+        var cancels = parsed.GetValue(_cancel);
+        if (cancels && (parsed.GetValue(_plan) || parsed.GetValue(_partial)))
+            throw new UsageException("--cancel ends an export: use it without --plan and --partial.");
+        if (cancels && named is null && access(parsed).KnowsArbiter) return await CancelAtArbiterAsync(parsed, stop).ConfigureAwait(false);
+        var silos = named is null ? world.Silos() : WorldLocator.Urls(named, "--silo");
+        var patience = common.Timeout(parsed) < Patience ? Patience : common.Timeout(parsed);
+        var key = world.FollowKey(named is null ? null : "--silo");
+        AdminClient[] clients =
+            [.. silos.Select(silo => new AdminClient([silo], key(), patience, common.Connections(parsed)) { CurrentKey = key })];
+        try
+        {
+            var sites = await ExportingSites.FindAsync(clients, screen, stop).ConfigureAwait(false);
+            if (cancels)
+            {
+                await sites.ResumeAsync(stop).ConfigureAwait(false);
+                return Cancelled(screen);
+            }
+
+            sites.RequireAll();
+            if (!parsed.GetValue(_plan)) return await ExportAsync(screen, sites, parsed.GetValue(_partial), stop).ConfigureAwait(false);
+            var plan = await sites.WalkAsync("plan", "planning", stop).ConfigureAwait(false);
+            return End(screen, plan, plan.Blocks(parsed.GetValue(_partial)), "This is only the plan: nothing was changed.");
+        }
+        finally
+        {
+            foreach (var client in clients) client.Dispose();
+        }
+    }
+
+    private static async Task<int> ExportAsync(Screen screen, ExportingSites sites, bool isPartial, CancellationToken stop)
+    {
+        const string Refused = "Nothing was written. Follow the remedies above, or go on without that data: --partial.";
+        // An application that cannot be exported is not paused for it.
+        var plan = await sites.WalkAsync(sites.WasPaused ? "plan" : "prepare", "planning", stop).ConfigureAwait(false);
+        if (plan.Blocks(isPartial, mayResolve: true))
+            return End(screen, plan, isFailure: true, sites.WasPaused ? $"{Refused} {StaysPaused}" : Refused);
+        screen.Line("pausing the application; until 'operator export --cancel' it stays paused, even if this command is interrupted");
+        var unsaved = await sites.PauseAsync(isPartial, stop).ConfigureAwait(false);
+        plan = await sites.WalkAsync("plan", "planning again", stop).ConfigureAwait(false);
+        if (unsaved is not null) plan.Add("all", unsaved);
+        if (plan.Blocks(isPartial))
+        {
+            await sites.ResumeAsync(stop).ConfigureAwait(false);
+            return End(screen, plan, isFailure: true, $"{Refused} The application runs again.");
+        }
+
+        if (!screen.IsJson) Show(screen.Console, plan);
+        var done = await sites.WalkAsync("write", "writing", stop).ConfigureAwait(false);
+        if (!done.Blocks(isPartial)) done.AddTroubleOf(await sites.WalkAsync("check", "reading back", stop).ConfigureAwait(false));
+        await sites.RequireStillPausedAsync(stop).ConfigureAwait(false);
+        var isFailure = done.Blocks(isPartial);
+        done.AddTroubleOf(plan);
+        return End(screen, done, isFailure, showsCarried: false, last: isFailure ? $"The export is not complete. {StaysPaused}"
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{(done.Trouble.Any() ? "All but the above" : "Everything")} is exported; {done.Written:N0} rows had to be changed. "
+                + $"The application stays paused: stop its silos, and start plain Orleans."));
+    }
+
+    private static int End(Screen screen, ExportTally tally, bool isFailure, string last, bool showsCarried = true)
+    {
+        screen.Show(new { succeeded = !isFailure, tally.Written, tally.Lines, message = last }, console =>
+        {
+            Show(console, tally, showsCarried);
+            console.WriteLine(last);
+        });
+        return isFailure ? ClientProgram.Failed : ClientProgram.Ok;
+    }
+
+    private static void Show(IAnsiConsole console, ExportTally tally, bool showsCarried = true)
+    {
+        var table = Tables.New("site", "what", ">records", "goes to");
+        foreach (var line in tally.Lines.Where(line => showsCarried && line.IsCarried))
+            table.AddRow(line.Site, line.Subject, line.Count, line.Detail);
+        if (!table.IsEmpty) console.Write(table);
+        foreach (var line in tally.Trouble)
+            console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{(line.Fate == ExportLine.Failed ? "failed" : "not carried")} in site {line.Site}: {line.Subject} "
+                + $"({line.Count:N0}, such as {line.Example}): {line.Detail}"));
+    }
+
+    private static int Cancelled(Screen screen)
+    {
+        screen.Show(new { paused = false }, console => console.WriteLine(
+            "The application runs again. What it writes from now on is not in its providers, until the next export."));
+        return ClientProgram.Ok;
+    }
+
+    /// <summary>A silo that calls its grains as it starts cannot start during the pause.</summary>
+    private async Task<int> CancelAtArbiterAsync(ParseResult parsed, CancellationToken stop)
+    {
+        var arbiter = access(parsed).Connect(common.Timeout(parsed));
+        using (arbiter as IDisposable) await ExportPause.SetAsync(arbiter, ExportStage.Over, stop).ConfigureAwait(false);
+        return Cancelled(common.Screen(parsed));
+    }
+}

@@ -1,0 +1,214 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Operator.Export;
+using ActiveActive.Tests.Habits;
+using ActiveActive.Tests.Reminders;
+using ActiveActive.Tests.Sharing;
+using Orleans.Runtime.Hosting;
+using Orleans.Storage;
+using static ActiveActive.Tests.Export.MovingOut;
+
+namespace ActiveActive.Tests.Export;
+
+/// <summary>O11: after an export that succeeds, plain Orleans has every write that the sites have acknowledged.</summary>
+public sealed class ExportTests
+{
+    private readonly Database _database = new();
+
+    [Fact]
+    public async Task Export_OfEveryKindOfData_GivesPlainOrleansAllThatWasAcknowledged()
+    {
+        await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
+
+        await application.RequireRoundTripAsync();
+    }
+
+    [Fact]
+    public async Task Export_WithDataThatCannotBeCarried_NamesItBeforeItWritesAndGoesOnOnlyIfTold()
+    {
+        var ofB = new Database();
+        await using var application = new MovingOut((silo, name) =>
+            Database.Add(silo, name, services => services.GetRequiredService<ISiteIdentity>().Site.Value == "a" ? _database : ofB));
+        await application.MoveInAsync();
+        var a = application.Sites.A.Grains;
+        await IncrementAsync(a, "fine");
+        await a.Script<Owned>("k").AskAsync(g => g.IncrementAsync());
+        await a.Script<Unnamed>("k").AskAsync(g => g.IncrementAsync());
+        await a.Script<Merging>("k").DoAsync(g => g.Sheet.ChangeAsync(now => now.Lines.Add("x")));
+        await a.Script<SavedHere>("k").AskAsync(g => g.IncrementAsync());
+        await a.Script<Reduced>("k").AskAsync(g => g.Kept.UpdateAsync(now => now.Count = 1));
+        await a.Script<Bare>("k").DoAsync(g => g.Services.GetRequiredService<IStrongReminders>().ScheduleAsync(g, "n", "0 0 1 1 *", "UTC"));
+        await a.Script<Declared>("handle").DoAsync(g =>
+        {
+            g.Page.State.Anything = new StrongGrainReminder("n");
+            return g.Page.WriteStateAsync();
+        });
+
+        var alone = await application.ExportAsync([application.Sites.A]);
+        var (plan, refused) = (await application.ExportAsync("--plan"), await application.ExportAsync());
+
+        Assert.Equal((2, 1, 1, 0), (alone.Code, plan.Code, refused.Code, _database.Writes + ofB.Writes));
+        Assert.Contains("site b would be left out", alone.Text, StringComparison.Ordinal);
+        string[] named =
+        [
+            "test.Owned, 'sheet' (1,", "test.Unnamed, undeclared states (1,", "test.Merging, 'sheet' (1,", "test.Bare, reminders (1,",
+            "test.SavedHere, site-local states (1,", "test.Declared, 'page' (1, such as test.Declared/handle)", "test.Reduced, 'kept' (1,",
+        ];
+        Assert.All(named, line => Assert.Contains($"not carried in site a: {line}", refused.Text, StringComparison.Ordinal));
+        Assert.Equal("2", await IncrementAsync(a, "fine"));
+
+        var partial = await application.ExportAsync("--partial");
+
+        Assert.Equal((0, 1, 1), (partial.Code, _database.Writes, ofB.Writes));
+        Assert.Contains("All but the above is exported", partial.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Export_FailsHalfwayAndIsCancelledAfterTheRerun_WritesNothingTwiceAndBringsNothingBack()
+    {
+        await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
+        application.Options.Silos = 2;
+        await application.MoveInAsync();
+        var (a, b) = (application.Sites.A.Grains, application.Sites.B.Grains);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(key => IncrementAsync(a, $"{key}")));
+        await b.Script<MergedAgain>("m").DoAsync(g => g.AddAsync());
+        await a.Script<RemindedPlain>("exported").DoAsync(g => g.RegisterOrUpdateReminder("n", default, TimeSpan.FromMilliseconds(100)));
+        await a.Script<Declared>("timed").ReadAsync(g => g.RegisterGrainTimer(g.IncrementAsync, default, TimeSpan.FromMilliseconds(10)));
+        await Until.AnswerAsync("a tick", () => CountAsync(a, "timed"), count => count != "False 0");
+        _database.MostWrites = 10;
+
+        var failed = await application.ExportAsync();
+        _database.MostWrites = int.MaxValue;
+        await application.Sites.B.StopAsync();
+        await application.Sites.B.StartAsync();
+        b = application.Sites.B.Grains;
+        var rerun = await application.ExportAsync();
+
+        Assert.Equal((1, 0, 22), (failed.Code, rerun.Code, _database.Writes));
+        Assert.Contains("the disk is full", failed.Text, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<SiteUnavailableException>(() => b.Script<MergedAgain>("m").DoAsync(g => g.AddAsync()));
+        await Assert.ThrowsAsync<SiteUnavailableException>(() => application.Sites.B.Services
+            .GetRequiredKeyedService<IGrainStorage>("db").WriteStateAsync("s", GrainId.Create("library", "k"), new GrainState<Sum>(new())));
+        var rings = Reminded.RingsOf("exported", "n").Length;
+
+        Assert.Equal(0, (await application.ExportAsync("--cancel")).Code);
+
+        Assert.Equal($"True {_database.Read<Page>("test.Declared/timed/page").Count}", await CountAsync(a, "timed"));
+        Assert.False((await Reminded.RingAsync("exported", "n", rings + 1)).IsFromOrleans);
+        await b.Script<MergedAgain>("m").DoAsync(g => g.AddAsync());
+        await a.Script<Declared>("0").DoAsync(g => g.Page.ClearStateAsync());
+        await a.Script<RemindedPlain>("exported").DoAsync(g => g.CancelAsync("n"));
+        Assert.Equal(0, (await application.ExportAsync()).Code);
+        Assert.Equal((2, 0), (_database.Read<Sum>("test.MergedAgain/m/sum").Count, application.Reminders.Rows.Count));
+        Assert.Null(_database.Read<Page>("test.Declared/0/page"));
+
+        await application.ExportAsync("--cancel");
+        Assert.Equal("False 0", await CountAsync(a, "0"));
+        await a.Script<PageWorker>("1").DoAsync(g => g.IncrementAsync());
+        await a.Script<PageWorker>("1").DoAsync(g => g.IncrementAsync());
+        _database.IgnoresClasses = true;
+        Assert.Contains("Another grain's state may have the same row", (await application.ExportAsync()).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Drain_GrainActivatesAsItCloses_OpensUntilThatHasSaved()
+    {
+        var drain = new Drain(isForced: false, isClosed: false);
+        (long Active, long Begun, bool IsSettled)[] looks =
+            [(5, 0, true), (0, 1, true), (0, 1, false), (0, 1, true), (1, 2, true), (0, 2, true), (0, 2, true)];
+
+        var seen = looks.Select(look => $"{drain.Look(look.Active, look.Begun, look.IsSettled, default)}{drain.Stage}");
+
+        Assert.Equal(["Draining", "Draining", "Draining", "Closed", "Draining", "Closed", "TrueClosed"], seen.ToArray());
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void Drain_CallersGoOn_GivesUpUnlessItIsForced(bool isForced)
+    {
+        var drain = new Drain(isForced, isClosed: false);
+        drain.Look(1, 1, isSettled: true, default);
+
+        var end = drain.Look(1, 2, isSettled: true, Drain.Patience);
+
+        Assert.Equal(isForced ? (null, ExportStage.Closed) : (false, ExportStage.Draining), (end, drain.Stage));
+        Assert.Equal(isForced, drain.WasForced);
+    }
+
+    /// <summary>Checks ETags, and keeps that of a cleared row, as Orleans' SQL provider does.</summary>
+    private sealed class Database
+    {
+        private readonly Dictionary<string, (int Version, BinaryData? Data)> _rows = [];
+        private IGrainStorageSerializer _json = null!;
+
+        public int Writes { get; private set; }
+
+        public int MostWrites { get; set; } = int.MaxValue;
+
+        public bool IgnoresClasses { get; set; }
+
+        public static void Add(ISiloBuilder silo, string name, Func<IServiceProvider, Database> of) => silo.Services.AddGrainStorage(
+            name, (services, _) => new Provider(of(services), ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services)));
+
+        public T Read<T>(string row) => _rows[row].Data is { } data ? _json.Deserialize<T>(data)! : default!;
+
+        private sealed class Provider(Database database, IGrainStorageSerializer json) : IGrainStorage
+        {
+            public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+            {
+                lock (database._rows)
+                {
+                    var (version, data) = database._rows.GetValueOrDefault(RowOf(stateName, grainId));
+                    grainState.State = data is null ? Activator.CreateInstance<T>() : json.Deserialize<T>(data)!;
+                    (grainState.ETag, grainState.RecordExists) = (version == 0 ? null : $"{version}", data is not null);
+                }
+
+                return Task.CompletedTask;
+            }
+
+            public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+                ReplaceAsync(RowOf(stateName, grainId), grainState, json.Serialize(grainState.State));
+
+            public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+                ReplaceAsync(RowOf(stateName, grainId), grainState, null);
+
+            private string RowOf(string state, GrainId grain) => database.IgnoresClasses ? $"{grain.Key}/{state}" : $"{grain}/{state}";
+
+            private Task ReplaceAsync<T>(string row, IGrainState<T> state, BinaryData? data)
+            {
+                lock (database._rows)
+                {
+                    var version = database._rows.GetValueOrDefault(row).Version;
+                    if ($"{version}" != (state.ETag ?? "0")) throw new InconsistentStateException($"{row} has another ETag.");
+                    if (database.Writes >= database.MostWrites) throw new IOException("the disk is full.");
+                    database.Writes++;
+                    (database._rows[row], database._json) = ((version + 1, data), json);
+                    (state.ETag, state.RecordExists) = ($"{version + 1}", data is not null);
+                }
+
+                return Task.CompletedTask;
+            }
+        }
+    }
+}
+
+[GrainType($"test.{nameof(SavedHere)}"), SiteLocal]
+public sealed class SavedHere([PersistentState("sum")] IPersistentState<Sum> sum) : Scripted
+{
+    internal async Task<int> IncrementAsync()
+    {
+        sum.State.Count++;
+        await sum.WriteStateAsync();
+        return sum.State.Count;
+    }
+}
+
+[GrainType($"test.{nameof(Reduced)}")]
+public sealed class Reduced([StrongState("kept", ImportFrom = Paged.Provider)] IStrongState<Reduced.Hidden> kept) : Scripted
+{
+    internal IStrongState<Hidden> Kept => kept;
+
+    public sealed class Hidden
+    {
+        [Newtonsoft.Json.JsonIgnore]
+        public int Count { get; set; }
+    }
+}
