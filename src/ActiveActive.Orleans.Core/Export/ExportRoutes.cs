@@ -13,7 +13,8 @@ namespace ActiveActive.Silo.Export;
 
 /// <summary>Finds where plain Orleans will look for each state, or why it cannot be put there. Thread-safe.</summary>
 internal sealed class ExportRoutes(
-    GrainClassMap classes, SiteProviders providers, ProviderReader reader, IStrongStateCodec codec, IServiceProvider services)
+    GrainClassMap classes, SiteProviders providers, ProviderReader reader, Registrations registered, IStrongStateCodec codec,
+    IServiceProvider services)
 {
     private const string NoImport = "it has no provider: add one, and name it in the attribute's ImportFrom, even if it is empty";
 
@@ -45,7 +46,7 @@ internal sealed class ExportRoutes(
     public ExportRoute To(string subject, string provider, string storedAs, Type type)
     {
         var storage = providers.DurableOf(provider) is var durable && durable is MovingStorage moving ? moving.Own : durable;
-        if (storage is null or StateClassStorage or SiteGrainStorage)
+        if (storage is null or StateClassStorage || registered.Storage.GetValueOrDefault(provider) is null)
             return new(subject)
             {
                 Refusal = $"the provider '{provider}' " + providers.Named(provider) switch

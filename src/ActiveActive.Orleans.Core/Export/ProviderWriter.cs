@@ -16,6 +16,8 @@ internal sealed class ProviderWriter(ProviderReader reader)
     /// <exception cref="StateNotKeptException">Plain Orleans would not get it back.</exception>
     public Task<bool?> WriteAsync<T>(ExportStep step, ExportRoute route, GrainId grain, T state)
     {
+        // That is what its grain reads, and some providers take null for no record.
+        state ??= reader.New<T>();
         RequirePlain(route, state);
         return ChangeAsync<T>(step, route.Row!, grain, _ => state);
     }
@@ -25,13 +27,16 @@ internal sealed class ProviderWriter(ProviderReader reader)
     {
         RequirePlain(route, state);
         return ChangeAsync<TransactionalStateRecord<T>>(step, route.Row!, grain, row =>
-            row is { CommittedSequenceId: > 0, PendingStates.Count: 0 } && AreAlike(route.Row!, row.CommittedState, state) ? row : new()
-            {
-                CommittedState = state,
-                CommittedSequenceId = 1 + (row?.PendingStates.Select(one => one.SequenceId).Append(row.CommittedSequenceId).Max() ?? 0),
-                // States that were never imported may still ask for the outcome of a transaction that is recorded there.
-                Metadata = row?.Metadata ?? new(),
-            });
+            row is { CommittedSequenceId: > 0, PendingStates.Count: 0 } && AreAlike(step, route.Row!, row.CommittedState, state)
+                ? row : After(row ?? new()));
+
+        TransactionalStateRecord<T> After(TransactionalStateRecord<T> row) => new()
+        {
+            CommittedState = state,
+            CommittedSequenceId = 1 + row.PendingStates.Select(one => one.SequenceId).Append(row.CommittedSequenceId).Max(),
+            // States that were never imported may still ask for the outcome of a transaction that is recorded there.
+            Metadata = row.Metadata,
+        };
     }
 
     /// <summary>Writes a function of what the row has, which may be nothing.</summary>
@@ -42,7 +47,7 @@ internal sealed class ProviderWriter(ProviderReader reader)
         reader.BeginDirectUse(typeof(T));
         var (held, isThere) = await ReadAsync<T>(row, grain);
         var next = change(isThere ? held.State : default);
-        if (isThere && !plain.HasMetOurFormat && AreAlike(row, held.State, next)) return false;
+        if (isThere && !plain.HasMetOurFormat && AreAlike(step, row, held.State, next)) return false;
         held.State = next;
         if (step.Pass == ExportPass.Write) await CallAsync(row, grain, () => row.Storage.WriteStateAsync(row.Name, grain, held));
         return true;
@@ -88,12 +93,15 @@ internal sealed class ProviderWriter(ProviderReader reader)
     }
 
     /// <summary>Reading can change what a serializer writes, such as the order of a set. So the row may equal either form.</summary>
-    private static bool AreAlike<T>(ProviderRow row, T stored, T state)
+    private bool AreAlike<T>(ExportStep step, ProviderRow row, T stored, T state)
     {
         if ((object?)stored == (object?)state) return true;
         if (TryEncode(row, stored) is not { } found || TryEncode(row, state) is not { } wanted) return false;
         if (found.AsSpan().SequenceEqual(wanted)) return true;
-        return found.AsSpan().SequenceEqual(TryEncode(row, row.Forms.Decode<T>(wanted)));
+        var copy = row.Forms.Decode<T>(wanted);
+        // A computed property may differ each time. Such a row is written in every run, and must still pass the check.
+        return found.AsSpan().SequenceEqual(TryEncode(row, copy)) || (step.Pass == ExportPass.Check
+            && reader.PictureOf(stored) is { } seen && JsonNode.DeepEquals(seen, reader.PictureOf(copy)));
     }
 
     private async Task<(GrainState<T> Held, bool IsThere)> ReadAsync<T>(ProviderRow row, GrainId grain)

@@ -62,7 +62,8 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
             sites.RequireAll();
             if (!parsed.GetValue(_plan)) return await ExportAsync(screen, sites, parsed.GetValue(_partial), stop).ConfigureAwait(false);
             var plan = await sites.WalkAsync("plan", "planning", stop).ConfigureAwait(false);
-            return End(screen, plan, plan.Blocks(parsed.GetValue(_partial)), "This is only the plan: nothing was changed.");
+            var blocks = plan.Blocks(parsed.GetValue(_partial), mayResolve: true);
+            return End(screen, plan, blocks, "This is only the plan: nothing was changed.");
         }
         finally
         {
@@ -119,7 +120,7 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
         foreach (var line in tally.Trouble)
             console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{(line.Fate == ExportLine.Failed ? "failed" : "not carried")} in site {line.Site}: {line.Subject} "
+                $"{(line.Fate == ExportLine.Left ? "not carried" : line.Fate)} in site {line.Site}: {line.Subject} "
                 + $"({line.Count:N0}, such as {line.Example}): {line.Detail}"));
     }
 

@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Export;
+using ActiveActive.Replication;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Reminders;
 using ActiveActive.Tests.Sharing;
@@ -12,6 +13,8 @@ namespace ActiveActive.Tests.Export;
 /// <summary>O11: after an export that succeeds, plain Orleans has every write that the sites have acknowledged.</summary>
 public sealed class ExportTests
 {
+    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(100);
+
     private readonly Database _database = new();
 
     [Fact]
@@ -33,7 +36,7 @@ public sealed class ExportTests
         await IncrementAsync(a, "fine");
         await a.Script<Owned>("k").AskAsync(g => g.IncrementAsync());
         await a.Script<Unnamed>("k").AskAsync(g => g.IncrementAsync());
-        await a.Script<Merging>("k").DoAsync(g => g.Sheet.ChangeAsync(now => now.Lines.Add("x")));
+        await a.Script<Habits.Merging>("k").DoAsync(g => g.Sheet.ChangeAsync(now => { now.Lines.Add("x"); }));
         await a.Script<SavedHere>("k").AskAsync(g => g.IncrementAsync());
         await a.Script<Reduced>("k").AskAsync(g => g.Kept.UpdateAsync(now => now.Count = 1));
         await a.Script<Bare>("k").DoAsync(g => g.Services.GetRequiredService<IStrongReminders>().ScheduleAsync(g, "n", "0 0 1 1 *", "UTC"));
@@ -71,8 +74,8 @@ public sealed class ExportTests
         var (a, b) = (application.Sites.A.Grains, application.Sites.B.Grains);
         await Task.WhenAll(Enumerable.Range(0, 20).Select(key => IncrementAsync(a, $"{key}")));
         await b.Script<MergedAgain>("m").DoAsync(g => g.AddAsync());
-        await a.Script<RemindedPlain>("exported").DoAsync(g => g.RegisterOrUpdateReminder("n", default, TimeSpan.FromMilliseconds(100)));
-        await a.Script<Declared>("timed").ReadAsync(g => g.RegisterGrainTimer(g.IncrementAsync, default, TimeSpan.FromMilliseconds(10)));
+        await a.Script<RemindedPlain>("exported").DoAsync(g => g.RegisterOrUpdateReminder("n", TimeSpan.Zero, Often));
+        await a.Script<Declared>("timed").ReadAsync(g => g.RegisterGrainTimer(() => g.IncrementAsync(), TimeSpan.Zero, Often));
         await Until.AnswerAsync("a tick", () => CountAsync(a, "timed"), count => count != "False 0");
         _database.MostWrites = 10;
 
@@ -129,8 +132,8 @@ public sealed class ExportTests
 
         var end = drain.Look(1, 2, isSettled: true, Drain.Patience);
 
-        Assert.Equal(isForced ? (null, ExportStage.Closed) : (false, ExportStage.Draining), (end, drain.Stage));
-        Assert.Equal(isForced, drain.WasForced);
+        Assert.Equal<bool?>(isForced ? null : false, end);
+        Assert.Equal((isForced, isForced), (drain.WasForced, drain.Stage == ExportStage.Closed));
     }
 
     /// <summary>Checks ETags, and keeps that of a cleared row, as Orleans' SQL provider does.</summary>

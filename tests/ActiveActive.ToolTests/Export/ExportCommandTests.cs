@@ -34,6 +34,7 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         await using var application = new MovingOut((silo, name) =>
             silo.AddRedisGrainStorage(name, options => options.ConfigurationOptions = ConfigurationOptions.Parse(server)));
         application.Options.Stores["a"] = store;
+        application.Options.Settings["Store:Durability"] = "PowerLoss";
 
         await application.RequireRoundTripAsync();
     }
