@@ -38,7 +38,7 @@ public sealed class ExportTests
         await a.Script<Unnamed>("k").AskAsync(g => g.IncrementAsync());
         await a.Script<Habits.Merging>("k").DoAsync(g => g.Sheet.ChangeAsync(now => { now.Lines.Add("x"); }));
         await a.Script<SavedHere>("k").AskAsync(g => g.IncrementAsync());
-        await a.Script<Reduced>("k").AskAsync(g => g.Kept.UpdateAsync(now => now.Count = 1));
+        await a.Script<Reduced>("k").AskAsync(g => g.Kept.UpdateAsync(now => now.Raise()));
         await a.Script<Bare>("k").DoAsync(g => g.Services.GetRequiredService<IStrongReminders>().ScheduleAsync(g, "n", "0 0 1 1 *", "UTC"));
         await a.Script<Declared>("handle").DoAsync(g =>
         {
@@ -211,7 +211,9 @@ public sealed class Reduced([StrongState("kept", ImportFrom = Paged.Provider)] I
 
     public sealed class Hidden
     {
-        [Newtonsoft.Json.JsonIgnore]
-        public int Count { get; set; }
+        /// <summary>Orleans' JSON writes it, but does not read it.</summary>
+        public int Count { get; private set; }
+
+        public int Raise() => ++Count;
     }
 }
