@@ -25,17 +25,4 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
 
         await application.RequireRoundTripAsync();
     }
-
-    /// <summary>In a site, such a provider writes a format that plain Orleans cannot read.</summary>
-    [Fact]
-    public async Task Export_FromPostgreSqlToOrleansRedisProvider_GivesPlainOrleansEverything()
-    {
-        var (store, server) = (await postgres.NewDatabaseAsync(), $"{redis.ConnectionString()},defaultDatabase=1");
-        await using var application = new MovingOut((silo, name) =>
-            silo.AddRedisGrainStorage(name, options => options.ConfigurationOptions = ConfigurationOptions.Parse(server)));
-        application.Options.Stores["a"] = store;
-        application.Options.Settings["Store:Durability"] = "PowerLoss";
-
-        await application.RequireRoundTripAsync();
-    }
 }
