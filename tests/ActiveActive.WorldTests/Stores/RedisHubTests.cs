@@ -219,6 +219,19 @@ public sealed class RedisHubTests : IAsyncLifetime
         Assert.Contains("has 1 partitions, not 4", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Password_ThatIsWrong_IsNotShown()
+    {
+        await _server.ExecuteAsync("CONFIG", "SET", "requirepass", "closed"); // else a failed log-in leaves the default user
+        _options.ConnectionString = $"127.0.0.1:{_server.Port},user=silo,password=mistaken";
+
+        var refusal = await Assert.ThrowsAsync<HubUnavailableException>(
+            () => Open(_options).AskPartitionCountAsync(isPatient: false, Cancellation));
+
+        Assert.Contains("auth", refusal.Message, StringComparison.OrdinalIgnoreCase);
+        Assert.DoesNotContain("mistaken", $"{refusal}", StringComparison.Ordinal);
+    }
+
     private static HubMessage Event(int number) =>
         new(StreamId.Create("space", "key"), EventEncoding.Raw, [.. BitConverter.GetBytes(number), .. new byte[1020]]);
 
