@@ -53,6 +53,12 @@ public sealed class GatewayOptions
     [Description("admin listeners of the other gateways, one key each, e.g. Gateway:Peers:gateway-b=http://10.0.0.2:8090")]
     public Dictionary<string, string> Peers { get; set; } = [];
 
+    /// <summary>
+    /// The application's web servers by site, separated by commas. A gateway forwards to them what none of its own routes takes.
+    /// </summary>
+    [Description("the application's web servers by site, e.g. Gateway:Application:a=https://silo-a-1:8080,https://silo-a-2:8080")]
+    public Dictionary<string, string> Application { get; set; } = [];
+
     /// <summary>Concurrent requests; 1 to 100,000. A higher value absorbs bursts, but lets a slow site tie up more memory.</summary>
     [Description("maximum concurrent requests; more are queued")]
     public int MaxConcurrentRequests { get; set; } = 1024;

@@ -49,6 +49,10 @@ public static class ActiveActiveScopes
             ? serve(context) : Refuse(context, []);
     });
 
+    /// <summary>Serves only callers with any valid credential.</summary>
+    internal static RequestDelegate ForKnownCallers(RequestDelegate serve) =>
+        context => context.User.IsKnown() ? serve(context) : Refuse(context, []);
+
     private static Task Refuse(HttpContext context, string[] scopes)
     {
         if (!context.User.IsKnown() && context.Features.Get<TokenRejection>() is { } rejection) return rejection.WriteAsync(context);

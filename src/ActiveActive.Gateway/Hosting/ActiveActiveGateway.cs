@@ -1,4 +1,5 @@
 using ActiveActive;
+using ActiveActive.Gateway.Application;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Gateway.Routing;
@@ -40,6 +41,17 @@ public static class ActiveActiveGateway
         BuiltWebAssets.UseIfNamed(builder);
         builder.Services.AddHostedService<OpenListeners>();
         return builder;
+    }
+
+    /// <summary>
+    /// Whether the gateway forwards the requests that none of its routes takes to an application's web servers
+    /// (<c>Gateway:Application</c>). False until the gateway has been added.
+    /// </summary>
+    /// <param name="builder">The gateway.</param>
+    public static bool ForwardsToApplication(this WebApplicationBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        return builder.Services.Any(service => service.ServiceType == typeof(ApplicationForwarder));
     }
 
     /// <summary>

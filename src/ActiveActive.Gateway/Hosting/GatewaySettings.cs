@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Admin.Drills;
+using ActiveActive.Gateway.Application;
 using ActiveActive.Gateway.Callers;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
@@ -44,6 +45,9 @@ internal sealed record GatewaySettings
 
     /// <summary>The other gateways by name.</summary>
     public required IReadOnlyDictionary<string, Uri> Peers { get; init; }
+
+    /// <summary>The application's web servers; none if the gateway forwards nothing.</summary>
+    public IReadOnlyList<ServerAddress> Application { get; init; } = [];
 
     /// <summary>Listener of the HTTP contract.</summary>
     public required Listener Public { get; init; }
@@ -96,9 +100,13 @@ internal sealed record GatewaySettings
         var made = DrillSettings.Read(drills, parsed?.Sites, problems);
         var certificates = GatewayTls.Read(gateway, dns, world, tls, problems);
         var operators = OperatorSettings.Read(configuration, problems);
+        var servers = ApplicationSettings.Read(gateway, clusters.Keys, tls, problems);
         configuration.RefuseUnknownSections(problems);
         problems.ThrowIfAny();
-        return parsed! with { Dns = names, Drills = made, Tls = certificates, Operators = operators, Warnings = problems.Warnings };
+        return parsed! with
+        {
+            Dns = names, Drills = made, Tls = certificates, Operators = operators, Application = servers, Warnings = problems.Warnings,
+        };
     }
 }
 

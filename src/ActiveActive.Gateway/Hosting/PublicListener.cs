@@ -1,4 +1,5 @@
 using ActiveActive.Gateway.Admin;
+using ActiveActive.Gateway.Application;
 using ActiveActive.Gateway.Callers;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Dns;
@@ -43,6 +44,7 @@ internal static class PublicListener
         ClientTransactions.AddTo(builder.Services, builder.Configuration);
         builder.Services.AddAdminServices(settings, files);
         builder.Services.AddLoadShedding("calls", gateway.MaxConcurrentRequests, gateway.MaxQueuedRequests);
+        if (settings.Application.Count > 0) builder.AddApplication(settings);
         builder.Services.AddTraces(builder.Configuration).AddOperations("gateway", gateway.Name, metrics =>
         {
             if (gateway.PublicMetrics) metrics.AddAspNetCoreInstrumentation();
@@ -63,9 +65,8 @@ internal static class PublicListener
         app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key), settings.Gateway.SessionCookie);
         app.UseMiddleware<FailedCalls>();
         app.UseMiddleware<ProblemMiddleware>();
-        app.UseHeadAsGet();
-        app.UseStrictPaths();
-        app.UseRouting();
+        if (settings.Application.Count > 0) app.UseRoutingWithApplication(settings);
+        else app.UseHeadAsGet().UseStrictPaths().UseRouting();
         app.UseCallers(settings.Callers);
         app.UseLoadShedding();
         app.MapOperations(settings.Gateway.PublicMetrics).AllowAnonymous();

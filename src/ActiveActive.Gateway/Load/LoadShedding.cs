@@ -53,15 +53,17 @@ internal sealed class LoadShedding : IDisposable
     /// <summary>Lets a request in, or refuses it.</summary>
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.GetEndpoint()?.Metadata.GetMetadata<IsShed>() is null)
+        if (context.GetEndpoint()?.Metadata.GetMetadata<IsShed>() is not { } shed)
         {
             await next(context);
             return;
         }
 
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true && !IsFull()) await ArriveAsync(context);
-        using var place = await _limiter.AcquireAsync(1, context.RequestAborted);
-        await (place.IsAcquired ? next(context) : _refusal.WriteAsync(context));
+        var lease = await _limiter.AcquireAsync(1, context.RequestAborted);
+        using IDisposable place = shed.MayLeaveEarly ? new Place(lease) : lease;
+        if (place is Place early) context.Features.Set(early);
+        await (lease.IsAcquired ? next(context) : _refusal.WriteAsync(context));
     }
 
     /// <inheritdoc/>
@@ -91,7 +93,20 @@ internal sealed class LoadShedding : IDisposable
     }
 
     /// <summary>Marks an endpoint whose requests may be refused.</summary>
-    internal sealed record IsShed;
+    internal sealed record IsShed
+    {
+        /// <summary>Whether its requests get their <see cref="Place"/> as a feature, to give it up before they end.</summary>
+        public bool MayLeaveEarly { get; init; }
+    }
+
+    /// <summary>A request's place among those in progress. It may be disposed often, and concurrently.</summary>
+    internal sealed class Place(RateLimitLease lease) : IDisposable
+    {
+        private RateLimitLease? _lease = lease;
+
+        /// <inheritdoc/>
+        public void Dispose() => Interlocked.Exchange(ref _lease, null)?.Dispose();
+    }
 }
 
 /// <summary>How a listener gets its <see cref="LoadShedding"/>.</summary>

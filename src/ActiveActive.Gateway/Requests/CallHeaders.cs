@@ -61,13 +61,18 @@ public sealed class CallHeaders
     /// <exception cref="InvalidRequestException">A header is invalid.</exception>
     internal static CallHeaders Read(IHeaderDictionary headers, KnownSites sites, CancellationToken aborted) => new()
     {
-        PreferSite = Single(headers, PreferSiteHeader) is { } site ? sites.Read(PreferSiteHeader, site) : default,
+        PreferSite = ReadSite(headers, sites),
         Operation = ReadOperation(Single(headers, IdempotencyKeyHeader)),
         MaxStaleness = ReadStaleness(Single(headers, MaxStalenessHeader)),
         AllowDuplicate = ReadFlag(Single(headers, AllowDuplicateHeader)),
         WhenBehind = ReadWhenBehind(Single(headers, WhenBehindHeader)),
         Aborted = aborted,
     };
+
+    /// <summary>Reads only <c>Prefer-Site</c>, for a request whose other headers are the application's.</summary>
+    /// <exception cref="InvalidRequestException">It is invalid.</exception>
+    internal static SiteId ReadSite(IHeaderDictionary headers, KnownSites sites) =>
+        Single(headers, PreferSiteHeader) is { } site ? sites.Read(PreferSiteHeader, site) : default;
 
     private static string? Single(IHeaderDictionary headers, string name)
     {
@@ -144,6 +149,7 @@ public static class ContractHeaders
             var headers = context.Response.Headers;
             headers[Site] = note.Site.Value;
             headers[SiteReason] = note.Reason;
+            if (note.IsApplications) return Task.CompletedTask;
             var session = note.Session.ToString();
             headers[Session] = session;
             // A page's requests run concurrently: a read must not undo what a concurrent write recorded.
@@ -174,6 +180,9 @@ internal sealed class RouteNote(SiteId home, SessionToken session)
 
     /// <summary>Whether that site has been charged with a failure.</summary>
     public bool IsCountedAsFailed { get; set; }
+
+    /// <summary>Whether the response is one of the application's web servers. It has no session, and its own rules for caches.</summary>
+    public bool IsApplications { get; set; }
 
     /// <summary>The session of the request, with what the request added to it.</summary>
     public SessionToken Session { get; private set; } = session;

@@ -33,16 +33,19 @@ internal static class RequestLine
     });
 
     /// <summary>Replaces the path that routing sees. Place it in front of routing.</summary>
+    /// <param name="app">The application.</param>
+    /// <param name="otherwise">Takes the requests that would be refused, in place of any route.</param>
     /// <exception cref="InvalidRequestException">An escape is malformed or does not decode to UTF-8.</exception>
-    public static IApplicationBuilder UseStrictPaths(this IApplicationBuilder app) => app.Use((context, next) =>
+    public static IApplicationBuilder UseStrictPaths(
+        this IApplicationBuilder app, Endpoint? otherwise = null) => app.Use((context, next) =>
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
         // Other target forms ('*', absolute) contain no key of ours that decoding would corrupt.
         if (target is ['/', ..])
         {
-            if (!PathKeys.TryNormalise(target.AsSpan(0, PathLength(target)), out var path))
-                throw new InvalidRequestException("path", "the path has a malformed escape, or bytes that are not UTF-8.");
-            context.Request.Path = new PathString(path);
+            if (PathKeys.TryNormalise(target.AsSpan(0, PathLength(target)), out var path)) context.Request.Path = new PathString(path);
+            else if (otherwise is not null) context.SetEndpoint(otherwise);
+            else throw new InvalidRequestException("path", "the path has a malformed escape, or bytes that are not UTF-8.");
         }
 
         return next(context);

@@ -48,6 +48,9 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         _metrics.Observe(_clusters, state);
     }
 
+    /// <summary>A gateway also counts there the requests that it forwards.</summary>
+    public TrafficMetrics Metrics => _metrics;
+
     public event Action<TrafficSnapshot>? TrafficChanged
     {
         add => _state.Changed += value;

@@ -5,21 +5,25 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Shop;
 
-/// <summary>A gateway that serves the shop.</summary>
+/// <summary>A gateway that serves the shop; with <c>Gateway:Application</c>, that application and nothing of the shop.</summary>
 internal static class ShopHost
 {
     /// <inheritdoc cref="GatewayHost.Build"/>
     public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null)
     {
-        var host = GatewayHost.Build(
-            args,
-            builder => builder.Services.AddSingleton<Checkout>().AddSingleton<ShopAccess>()
-                .AddActiveActiveAdminRoutes(ReservationDesk.Map).AddContractDocument(),
-            connect);
+        var host = GatewayHost.Build(args, AddShop, connect);
         var services = host.Public.Services;
+        if (services.GetService<ShopAccess>() is not { } access) return host;
         host.Public.MapFrontPage(services.GetRequiredService<IMultiClusterClient>().HomeSite);
         host.Public.MapContractDocument();
-        host.Calls.MapShop(services.GetRequiredService<ShopAccess>());
+        host.Calls.MapShop(access);
         return host;
+    }
+
+    private static void AddShop(WebApplicationBuilder builder)
+    {
+        if (builder.ForwardsToApplication()) return;
+        builder.Services.AddSingleton<Checkout>().AddSingleton<ShopAccess>().AddActiveActiveAdminRoutes(ReservationDesk.Map)
+            .AddContractDocument();
     }
 }
