@@ -1,4 +1,8 @@
+using ActiveActive.Client.Commands;
 using ActiveActive.Operator;
+
+if (args is [ListedCommand.ListArgument]) return await RunByTool.ListAsync(Console.Out);
+if (args is [ListedCommand.RunArgument, var pipe, .. var rest]) return await RunByTool.RunAsync(pipe, rest);
 
 using var stop = new CancellationTokenSource();
 Console.CancelKeyPress += (_, pressed) =>

@@ -12,7 +12,7 @@ internal static class OwnershipCommands
     {
         var root = new Command(
             "ownership",
-                "Show which site owns each group of strong state, and move groups. For direct access to the arbiter, use src/Operator.");
+                "Show which site owns each group of strong state, and move groups. To ask the arbiter directly, use 'operator show'.");
         root.Subcommands.Add(Show(common));
         root.Subcommands.Add(Move(common));
         return root;
