@@ -32,6 +32,7 @@ public static class ActiveActiveSilo
         OwnAddresses.Keep(builder, otherwise: memory is null ? null : "http://localhost:5000");
         BuiltWebAssets.UseIfNamed(builder);
         builder.Extend(configure);
+        StartupTasks.ExpectCalls(builder.Services);
         // An in-process site needs no shared membership table, and must not join other silos.
         if (memory is not null) builder.Services.AddSingleton<IMembershipTable>(memory.Members);
         builder.Services.RequireMembership();

@@ -1,5 +1,4 @@
 using ActiveActive.Operations;
-using ActiveActive.SiteLink;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -7,13 +6,15 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// The silo's own endpoints: health, metrics, dashboard and faults on <c>Silo:OperationsUrl</c>, and the site link on its own listener.
-/// They have a separate route table, so the application's routes and policies can neither expose nor block them.
+/// The silo's own endpoints: health, metrics, dashboard and faults on <c>Silo:OperationsUrl</c>. They have a separate route table,
+/// ahead of all middleware, so the application's routes, filters and policies can neither expose nor block them.
 /// </summary>
 /// <param name="settings">The addresses, and whether faults are enabled.</param>
 /// <param name="key">The key for dashboard and faults; null blocks them.</param>
 /// <param name="more">Further pages of the host that require the key.</param>
-internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnumerable<OperatorsPage> more) : IStartupFilter
+/// <param name="starting">Has the port until now.</param>
+internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnumerable<OperatorsPage> more, StartingProbes starting)
+    : IStartupFilter
 {
     private static readonly object Mark = new();
 
@@ -26,6 +27,7 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
 
         void SetUp(ListenOptions listen)
         {
+            listen.Protocols = HttpProtocols.Http1AndHttp2; // a gRPC application's default admits no probe
             listen.Use(next => connection =>
             {
                 connection.Items[Mark] = Mark;
@@ -50,10 +52,10 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
             return context => IsOurs(context) ? served(context) : application(context);
         });
         next(app);
+        starting.Dispose();
     };
 
-    private static bool IsOurs(HttpContext context) =>
-        context.Features.Get<IConnectionItemsFeature>()?.Items.ContainsKey(Mark) == true || LinkListener.IsLinkConnection(context);
+    private static bool IsOurs(HttpContext context) => context.Features.Get<IConnectionItemsFeature>()?.Items.ContainsKey(Mark) == true;
 
     private void Map(IEndpointRouteBuilder endpoints)
     {
@@ -61,8 +63,6 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
         pages.MapOperations();
         pages.MapFaults(settings.Faults);
         foreach (var page in more) page.Map(pages);
-        // The link has its own listener and stronger authentication; the key is not for peers.
-        pages.MapGroup(string.Empty).AllowWithoutKey().MapSiteLink();
     }
 }
 

@@ -36,7 +36,9 @@ internal static class SiloSetup
         QuietLogs.AddTo(services);
         VisibleLogs.AddTo(services);
         services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
-        services.AddSingleton<IStartupFilter>(provider => new SiloPages(settings, key, provider.GetServices<OperatorsPage>()));
+        var pages = ServiceDescriptor.Singleton<IStartupFilter>(provider => new SiloPages(
+            settings, key, provider.GetServices<OperatorsPage>(), provider.GetRequiredService<StartingProbes>()));
+        services.Insert(0, pages);
         AddSiteLink(builder, settings);
         if (settings.Memory is { } memory) AddLinkInMemory(services, settings, memory);
         var packages = SiloPackages.Load();
@@ -47,7 +49,14 @@ internal static class SiloSetup
         });
         // Last, because the application may register more. A third-party container is filled by then, so also now.
         Cover(services);
-        builder.Host.ConfigureContainer<object>((_, _) => Cover(services));
+        LinkServer.AddTo(services);
+        StartupTasks.AddTo(services);
+        builder.Host.ConfigureContainer<object>((_, _) =>
+        {
+            Cover(services);
+            // The first filter is the outermost.
+            if (services.Remove(pages)) services.Insert(0, pages);
+        });
         return key;
     }
 
@@ -55,16 +64,16 @@ internal static class SiloSetup
     public static void Extend(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure)
     {
         if (configure is null) return;
-        builder.UseOrleans(configure);
+        StartupTasks.Watch(builder.Services, () => builder.UseOrleans(configure));
         Cover(builder.Services);
         StrongTransactionAgent.Install(builder.Services); // an application that had transactions before says UseTransactions()
-        StartupTasks.Postpone(builder.Services);
     }
 
     /// <summary>Adapts what has been registered with Orleans so far. Safe to call again.</summary>
     private static void Cover(IServiceCollection services)
     {
         CallTraces.Restrict(services);
+        StartupTasks.Postpone(services);
         StandIns.Install(services);
         StandInReminders.Install(services);
         StandInJournals.Install(services);

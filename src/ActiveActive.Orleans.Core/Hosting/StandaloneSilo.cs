@@ -33,7 +33,7 @@ public sealed class StandaloneSilo : IAsyncDisposable
         var builder = HostProgram.CreateBuilder(args);
         var settings = SiloSettings.Read(builder.Configuration);
         var key = builder.AddSilo(settings, time ?? TimeProvider.System);
-        configure(builder, settings);
+        StartupTasks.Watch(builder.Services, () => configure(builder, settings));
 
         var app = builder.Build();
         app.UseRouting();

@@ -1,58 +1,68 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Replication;
+using ActiveActive.Silo.Import;
 using ActiveActive.SiteLink;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Defers the application's start-up tasks until it has started. Otherwise they would run before the silo can reach the other site, which
-/// may own a grain they call, and the two sites would wait for each other.
+/// Holds the application's start until grains can be called, and then runs its start-up tasks. As in Orleans, its later hosted services and
+/// its web server follow. Within the silo's own start the tasks would run before it can reach the other site.
 /// </summary>
-internal sealed class StartupTasks(
-    IEnumerable<StartupTasks.Postponed> tasks, IServiceProvider services, ISiteLink link, IGroupOwnership ownership, TimeProvider time)
-    : IHostedLifecycleService
+internal sealed partial class StartupTasks(
+    IEnumerable<StartupTasks.Postponed> tasks, SiloSettings settings, ISiteLink link, StartingProbes probes, IOptions<HostOptions> host,
+    IServiceProvider services, TimeProvider time, ILogger<StartupTasks> logger) : IHostedLifecycleService
 {
-    /// <summary>Wait for the other site, which may be down, then for all groups to be owned (one lease if an owner died).</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    /// <summary>The other site may be down.</summary>
+    private static readonly TimeSpan ForSites = TimeSpan.FromSeconds(20);
+
+    /// <summary>Its groups then get a new owner, which takes a lease.</summary>
+    private static readonly TimeSpan ForOwners = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Removes the tasks that were added to a silo.</summary>
+    /// <summary>Call it after the silo's own hosted services have been added.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        services.AddSingleton<StartingProbes>().AddHealthChecks().AddCheck<StartingProbes>(StartingProbes.Name);
+        services.AddHostedService<StartupTasks>();
+    }
+
+    /// <summary>Says that the application may call grains at its start, even if it has no start-up task.</summary>
+    public static void ExpectCalls(IServiceCollection services) => services.AddSingleton(new EarlyCalls());
+
+    /// <summary>Runs the application's registrations, and expects calls if they add a hosted service.</summary>
+    public static void Watch(IServiceCollection services, Action register)
+    {
+        var before = services.Count(service => service.ServiceType == typeof(IHostedService));
+        register();
+        if (services.Count(service => service.ServiceType == typeof(IHostedService)) > before) ExpectCalls(services);
+    }
+
+    /// <summary>Takes over the tasks that were added to a silo. Safe to call again.</summary>
     /// <param name="services">The application's services.</param>
     public static void Postpone(IServiceCollection services)
     {
-        var tasks = services.Where(IsTask).ToArray();
-        if (tasks.Length == 0) return;
-        foreach (var task in tasks)
+        foreach (var task in services.Where(IsTask).ToArray())
         {
             services.Remove(task);
             services.AddSingleton(new Postponed(task.ImplementationFactory!));
         }
-
-        services.AddHostedService<StartupTasks>();
     }
 
-    public async Task StartedAsync(CancellationToken cancellationToken)
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
-        foreach (var peer in link.Peers)
-            await peer.WaitForConnectionAsync(cancellationToken).WaitAsync(Patience, time, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await UntilOwnedAsync(ownership, time, cancellationToken);
-        foreach (var task in tasks)
-            foreach (var part in SiloParts.Of((ILifecycleParticipant<ISiloLifecycle>)task.Create(services)))
-                await part.OnStart(cancellationToken);
+        probes.AreTasksDue = true;
+        return Task.CompletedTask;
     }
 
-    /// <summary>Waits, with a timeout, for every strong state group to have an owner.</summary>
-    public static async Task UntilOwnedAsync(IGroupOwnership ownership, TimeProvider time, CancellationToken cancellationToken)
-    {
-        var began = time.GetTimestamp();
-        while (!IsOwned(ownership.Snapshot()) && time.GetElapsedTime(began) < Patience)
-            await Task.Delay(LookEvery, time, cancellationToken);
-    }
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        host.Value.ServicesStartConcurrently ? Task.CompletedTask : RunAsync(cancellationToken);
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Services that start concurrently have no order, so only now is the silo known to run.</summary>
+    public Task StartedAsync(CancellationToken cancellationToken) =>
+        host.Value.ServicesStartConcurrently ? RunAsync(cancellationToken) : Task.CompletedTask;
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -69,7 +79,77 @@ internal sealed class StartupTasks(
         !service.IsKeyedService && service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>)
         && service.Registrar() == typeof(SiloBuilderStartupExtensions);
 
+    private async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (tasks.Any() || services.GetService<EarlyCalls>() is not null)
+        {
+            if (settings.Memory is null && !host.Value.ServicesStartConcurrently) await probes.OpenAsync(cancellationToken);
+            await UntilCallableAsync(cancellationToken);
+        }
+
+        foreach (var task in tasks)
+            foreach (var part in SiloParts.Of((ILifecycleParticipant<ISiloLifecycle>)task.Create(services)))
+                await part.OnStart(cancellationToken);
+        probes.AreTasksDue = false;
+    }
+
+    /// <summary>A site that is down, and that no call needs, does not hold up the start.</summary>
+    private async Task UntilCallableAsync(CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        var ownership = settings.Arbiter.Kind.Length > 0 ? services.GetRequiredService<IGroupOwnership>() : null;
+        var inventories = services.GetService<PeerInventories>();
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var connections = link.Peers.ToDictionary(peer => peer.Site, peer => peer.WaitForConnectionAsync(over.Token));
+        try
+        {
+            var needed = new HashSet<SiteId>();
+            foreach (var site in connections.Keys)
+                if (await HasDataForUsAsync(site, cancellationToken)) needed.Add(site);
+            while (true)
+            {
+                var (known, waited) = (ownership?.Snapshot(), time.GetElapsedTime(began));
+                var areOwned = known is null || IsOwned(known);
+                var areReached = connections.All(one => one.Value.IsCompleted
+                    || !(needed.Contains(one.Key) || known?.LiveSites?.Contains(one.Key) == true || inventories?.AreKnown == false));
+                if ((areOwned || waited >= ForOwners) && (areReached || waited >= ForSites))
+                {
+                    if (!areOwned || !areReached) LogImpatient(logger, areOwned ? "another site is not reached" : "groups have no owner");
+                    return;
+                }
+
+                await Task.Delay(LookEvery, time, cancellationToken);
+            }
+        }
+        finally
+        {
+            await over.CancelAsync();
+        }
+    }
+
+    /// <summary>A store that lacks a site's data serves no replicated grain alone.</summary>
+    private async Task<bool> HasDataForUsAsync(SiteId site, CancellationToken cancellationToken)
+    {
+        if (!settings.Replication.Enabled) return false;
+        var store = services.GetRequiredService<ReplicationRuntime>().Store;
+        try
+        {
+            for (var partition = 0; partition < store.Keys.Count; partition++)
+                if ((await store.Inbox.ReadAsync(partition, site, cancellationToken)).NeedsState) return true;
+            return false;
+        }
+        catch (Exception error) when (error is not OutOfMemoryException && !cancellationToken.IsCancellationRequested)
+        {
+            return true; // without its own store, this site needs the other all the more
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "Starting the application although {Obstacle}: its first grain calls may fail")]
+    private static partial void LogImpatient(ILogger logger, string obstacle);
+
     /// <summary>A task.</summary>
     /// <param name="Create">Creates it.</param>
     internal sealed record Postponed(Func<IServiceProvider, object> Create);
+
+    private sealed class EarlyCalls;
 }

@@ -1,4 +1,3 @@
-using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.SiteLink;
 
@@ -8,9 +7,7 @@ namespace ActiveActive.Silo.InMemory;
 /// The default for an application without site settings: a single site in memory. Once any site setting is given, a missing one is an
 /// error.
 /// </summary>
-internal sealed partial class LoneSite(
-    InMemoryWorld world, SiloSettings settings, IGroupOwnership ownership, TimeProvider time, ILogger<LoneSite> logger)
-    : IHostedLifecycleService
+internal sealed partial class LoneSite(InMemoryWorld world, SiloSettings settings, ILogger<LoneSite> logger) : IHostedLifecycleService
 {
     private static readonly SiteId Id = SiteId.Parse("a");
 
@@ -41,8 +38,7 @@ internal sealed partial class LoneSite(
         return world.CreateGroupsAsync(settings, cancellationToken);
     }
 
-    /// <summary>No other silo can serve strong state until this one does.</summary>
-    public Task StartedAsync(CancellationToken cancellationToken) => StartupTasks.UntilOwnedAsync(ownership, time, cancellationToken);
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

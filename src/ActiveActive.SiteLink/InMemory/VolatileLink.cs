@@ -137,8 +137,11 @@ internal sealed class VolatileLinks(VolatileNetworks networks)
         lock (_gate) return Find(site) is { } silo ? new(silo) : null;
     }
 
-    /// <summary>Registers a silo.</summary>
-    public void Add(VolatileLink silo) => Change(silos => silos.Add(silo));
+    /// <summary>Registers a silo, unless it is known.</summary>
+    public void Add(VolatileLink silo) => Change(silos =>
+    {
+        if (!silos.Contains(silo)) silos.Add(silo);
+    });
 
     /// <summary>Unregisters a silo.</summary>
     public void Remove(VolatileLink silo) => Change(silos => silos.Remove(silo));
