@@ -26,6 +26,9 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
     private bool IsSplit =>
         sharing.Activations == GrainActivations.Split && (States.Count == 0 || States.Any(state => !state.IsSiteLocal));
 
+    /// <summary>What in <c>Sharing:SiteLocal</c> says that a class means only its own site's silos.</summary>
+    public static string MembershipSetting(string name) => $"membership:{name}";
+
     public SharingEntry ToEntry()
     {
         var where = sharing.Activations switch
@@ -76,6 +79,12 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
         if (!_isMeantLocal && Quote(States.Where(LacksProvider).Select(state => state.Provider)) is { Length: > 0 } missing)
             yield return $"Its calls will fail: no storage provider {missing} is registered. Register it, for example with "
                 + "AddStrongGrainStorage. If the class is not used, add it to Sharing:SiteLocal.";
+        if (sharing.Activations is GrainActivations.Single or GrainActivations.Replicated
+            && !GrainSharing.NamesOf(grain).Select(MembershipSetting).Any(options.SiteLocal.Contains)
+            && registered.Membership.Find(grain) is { } asked)
+            yield return $"It asks {asked} for cluster membership, which has only the silos of the site where it runs: those of other "
+                + "sites seem dead or missing. Let silos report to it instead, or mark it [SiteLocal]. If this is intended, add "
+                + $"'{MembershipSetting(Name)}' to Sharing:SiteLocal.";
     }
 
     private string HowToShare(DeclaredState[] states) => sharing.Activations switch

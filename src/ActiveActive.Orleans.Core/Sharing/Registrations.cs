@@ -42,6 +42,8 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         services.Where(s => s.ServiceType == typeof(IGrainService)).Select(s => s.LikelyClass()).Where(c => !GrainSharing.IsOfRuntime(c))
             .Distinct();
 
+    public MembershipUse Membership => field ??= new(services);
+
     public bool HasReminderService => services.Any(s => s.ServiceType == typeof(IReminderTable));
 
     /// <summary>Whether grains set their reminders through something that is neither Orleans' nor ours.</summary>

@@ -29,6 +29,7 @@ internal sealed class SharingCheck(
         foreach (var name in options.Strong.Except(known))
             yield return Unknown("Strong", name, "grain class, or namespace or assembly of a grain class,", known);
         known.UnionWith(registered.LocalNames);
+        known.UnionWith(grains.Classes.SelectMany(GrainSharing.NamesOf).Select(GrainReport.MembershipSetting));
         foreach (var name in options.SiteLocal.Except(known))
             yield return Unknown(
                 "SiteLocal", name, "grain class, namespace, assembly or provider (stream:NAME, broadcast:NAME, storage:NAME)", known);

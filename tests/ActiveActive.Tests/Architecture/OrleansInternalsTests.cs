@@ -8,8 +8,8 @@ public sealed partial class OrleansInternalsTests
     /// <summary>These look into the application's classes, our own, or other libraries'. A new one must not look into Orleans.</summary>
     private static readonly string[] OtherReflection =
     [
-        "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "ObjectGraphs",
-        "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "StateCollections",
+        "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
+        "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "StateCollections",
         "StateContract", "StateObject", "StreamSubscribers", "VisibleLogs",
     ];
 
