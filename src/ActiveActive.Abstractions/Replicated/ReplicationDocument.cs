@@ -6,13 +6,21 @@ namespace ActiveActive;
 /// <summary>Replication status of all sites: the body of <c>GET /admin/replication</c>.</summary>
 /// <param name="At">When it was put together, UTC.</param>
 /// <param name="Sites">One entry per site, in the order of their ids.</param>
-public sealed record ReplicationDocument(DateTimeOffset At, IReadOnlyList<SiteReplication> Sites);
+public sealed record ReplicationDocument(DateTimeOffset At, IReadOnlyList<SiteReplication> Sites)
+{
+    /// <summary>Whether the installation has no replicated state: a site says so, and none reports any.</summary>
+    internal bool IsOff => Sites.Any(site => site.IsOff) && Sites.All(site => site.Report is null);
+}
 
 /// <summary>One site of a <see cref="ReplicationDocument"/>.</summary>
 /// <param name="Site">The site.</param>
 /// <param name="Report">Its report; null when it did not answer.</param>
 /// <param name="Unknown">Why there is no report; null when there is one.</param>
-public sealed record SiteReplication(SiteId Site, ReplicationReport? Report, string? Unknown);
+public sealed record SiteReplication(SiteId Site, ReplicationReport? Report, string? Unknown)
+{
+    /// <summary>Whether the site has answered that it runs without replicated state. Every release says so in these words.</summary>
+    internal bool IsOff => Unknown?.Contains("runs without replicated state", StringComparison.Ordinal) == true;
+}
 
 /// <summary>What became of a parked event.</summary>
 [GenerateSerializer]

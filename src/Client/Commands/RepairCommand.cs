@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActiveActive.Client.Admin;
 using ActiveActive.Client.Terminal;
-using ActiveActive.Client.Verify;
+using ActiveActive.Drills.Verify;
 using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
@@ -31,10 +31,11 @@ internal static class RepairCommand
         command.Options.Add(partition);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            var at = parsed.GetValue(site) ?? (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites[0].Site.Value;
+            var replication = await admin.GetReplicationAsync(stop).ConfigureAwait(false);
+            var at = parsed.GetValue(site) ?? replication.Sites[0].Site.Value;
             var (screen, started) = (common.Screen(parsed), TimeProvider.System.GetTimestamp());
             var results = new List<RepairResult>();
-            for (int? from = 0; from is not null;)
+            for (int? from = replication.IsOff ? null : 0; from is not null;)
             {
                 var answer = await admin.RepairAsync(
                     new RepairRequest(at, parsed.GetValue(partition), parsed.GetValue(partition) is null ? from : null), stop)
@@ -56,7 +57,7 @@ internal static class RepairCommand
                     .RunAsync(common.Timeout(parsed), stop).ConfigureAwait(false);
             screen.Show(summary with { Strong = strong }, console =>
             {
-                console.WriteLine(Text(summary));
+                console.WriteLine(replication.IsOff ? VerifyCommand.NoReplication : Text(summary));
                 StrongCheck.Show(console, strong);
             });
             return summary.Refused > 0 || strong?.HasFailed == true ? ClientProgram.Failed : ClientProgram.Ok;

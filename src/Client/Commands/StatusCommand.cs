@@ -17,7 +17,7 @@ internal static class StatusCommand
         {
             var world = await admin.GetWorldAsync(stop).ConfigureAwait(false);
             var traffic = await TryAsync(() => admin.GetTrafficAsync(stop)).ConfigureAwait(false);
-            var faults = await TryAsync(() => admin.GetFaultsAsync(stop)).ConfigureAwait(false);
+            var faults = await TryAsync(() => FaultsAsync(admin, stop)).ConfigureAwait(false);
             common.Screen(parsed).Show(
                 new
                 {
@@ -49,7 +49,20 @@ internal static class StatusCommand
         if (traffic.Problem is not null) console.WriteLine($"traffic: {traffic.Problem}");
         else ShowTraffic(console, traffic.Value);
         if (faults.Problem is not null) console.WriteLine($"faults: {faults.Problem}");
-        else ShowFaults(console, faults.Value!);
+        else if (faults.Value is not null) ShowFaults(console, faults.Value);
+    }
+
+    /// <summary>Null on a deployment, where only drills inject faults: that is no problem to report.</summary>
+    private static async Task<IReadOnlyList<FaultStatus>?> FaultsAsync(AdminClient admin, CancellationToken stop)
+    {
+        try
+        {
+            return await admin.GetFaultsAsync(stop).ConfigureAwait(false);
+        }
+        catch (AdminException none) when (none.Slug == ErrorSlugs.NotYetAvailable)
+        {
+            return null;
+        }
     }
 
     private static void ShowTraffic(IAnsiConsole console, JsonElement traffic)

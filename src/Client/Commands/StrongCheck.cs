@@ -1,7 +1,7 @@
 using System.Globalization;
 using ActiveActive.Client.Admin;
 using ActiveActive.Client.Terminal;
-using ActiveActive.Client.Verify;
+using ActiveActive.Drills.Verify;
 using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
@@ -49,12 +49,9 @@ internal sealed class StrongCheck(AdminClient admin, Screen screen)
     public async Task<StrongResult> RunAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         var (ownership, time) = (await admin.GetOwnershipAsync(cancellationToken).ConfigureAwait(false), TimeProvider.System);
-        // Silos without an arbiter do not answer this question. They have just answered about replicated state.
-        if (ownership is { Groups.Count: 0, Unknown.Count: > 0 })
-            return new() { Skipped = "no silo answers for it, as in an installation without an arbiter" };
         var toldAt = time.GetTimestamp();
         return await new StrongVerifier(StepAsync, time) { Sites = Sites }
-            .RunAsync(ownership.Groups.Select(group => group.Group).DefaultIfEmpty(), wait, Tell, cancellationToken).ConfigureAwait(false);
+            .RunAsync(ownership, wait, Tell, cancellationToken).ConfigureAwait(false);
 
         void Tell(string progress)
         {

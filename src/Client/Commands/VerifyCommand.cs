@@ -10,6 +10,8 @@ namespace ActiveActive.Client.Commands;
 /// <summary><c>verify</c>: whether the sites hold the same replicated and strong state.</summary>
 internal static class VerifyCommand
 {
+    public const string NoReplication = "there is no replicated state: the sites run without replication";
+
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(1);
 
     public static Command Create(CommonOptions common)
@@ -26,44 +28,56 @@ internal static class VerifyCommand
         command.Options.Add(wait);
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
+            var replication = await admin.GetReplicationAsync(stop).ConfigureAwait(false);
             var named = parsed.GetValue(sites) is { } given
                 ? given.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                : [.. (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.Select(s => s.Site.Value)];
+                : [.. replication.Sites.Select(s => s.Site.Value)];
             if (named.Distinct(StringComparer.Ordinal).Count() < 2)
                 throw new UsageException("only one site to compare: specify two with --sites A,B.");
+            // Without replicated state nothing else would notice, and the check of that site's store would be left out.
+            if (replication.IsOff && named.Except(replication.Sites.Select(s => s.Site.Value)).FirstOrDefault() is { } stranger)
+                throw new UsageException($"there is no site '{stranger}': use {string.Join(", ", replication.Sites.Select(s => s.Site))}.");
             var screen = common.Screen(parsed);
             using var progress = new ProgressLines(screen);
-            var result = await new StateVerifier(admin, named, TimeProvider.System)
+            var result = replication.IsOff ? new(named, 0, 0, [], 0, 0) : await new StateVerifier(admin, named, TimeProvider.System)
                 .RunAsync(parsed.Time(wait), progress.Tell, stop).ConfigureAwait(false);
             progress.Dispose();
             var strong = await new StrongCheck(admin, screen) { Sites = named }.RunAsync(parsed.Time(wait), stop).ConfigureAwait(false);
-            var identical = result.Identical && !strong.HasFailed;
+            var identical = result.Identical && !strong.HasFailed && !(replication.IsOff && strong.Skipped is not null);
             screen.Show(
                 new
                 {
                     result.Sites, result.States, result.Differing, result.Differences, result.Passes, result.ElapsedSeconds, identical,
-                    strong
+                    strong, result.Busy, replicated = !replication.IsOff,
                 },
                 console =>
                 {
                     // Bad news first.
-                    if (!strong.HasFailed) Show(console, result);
+                    if (!strong.HasFailed) Show(console, replication.IsOff ? null : result);
                     StrongCheck.Show(console, strong);
                     if (strong.Differing > 0) console.WriteLine("  'client repair' mends what has a good copy");
-                    if (strong.HasFailed) Show(console, result);
+                    if (strong.HasFailed) Show(console, replication.IsOff ? null : result);
                 });
             return identical ? ClientProgram.Ok : ClientProgram.Failed;
         });
     }
 
-    private static void Show(IAnsiConsole console, VerifyResult result)
+    private static void Show(IAnsiConsole console, VerifyResult? result)
     {
+        if (result is null)
+        {
+            console.WriteLine(NoReplication);
+            return;
+        }
+
+        if (result.Busy > 0) console.WriteLine($"not compared: {result.Busy} grains that are written all the time; replication keeps up");
         var names = string.Join(" and ", result.Sites);
         if (result.Identical)
         {
             console.WriteLine(
                 string.Create(CultureInfo.InvariantCulture,
-                    $"identical: {result.States} grains at {names} have the same replicated state ({result.ElapsedSeconds:0.0} s)"));
+                    $"identical: {result.States - result.Busy} grains at {names} have the same replicated state "
+                    + $"({result.ElapsedSeconds:0.0} s)"));
             return;
         }
 

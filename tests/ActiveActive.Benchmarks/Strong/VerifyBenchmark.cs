@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using ActiveActive.Arbitration;
 using ActiveActive.Benchmarks.Method;
 using ActiveActive.Benchmarks.Replicated;
-using ActiveActive.Client.Verify;
+using ActiveActive.Drills.Verify;
 using static System.FormattableString;
 
 namespace ActiveActive.Benchmarks.Strong;

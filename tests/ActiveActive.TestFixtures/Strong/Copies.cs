@@ -1,6 +1,6 @@
 using ActiveActive.Arbitration;
-using ActiveActive.Client.Verify;
 using ActiveActive.Conformance;
+using ActiveActive.Drills.Verify;
 using ActiveActive.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,6 @@
 using ActiveActive.Arbitration;
-using ActiveActive.Client.Verify;
 using ActiveActive.Conformance;
+using ActiveActive.Drills.Verify;
 using ActiveActive.Operator;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;

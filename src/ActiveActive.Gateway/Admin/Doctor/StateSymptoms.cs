@@ -55,15 +55,14 @@ internal static class StateSymptoms
 
     private static IEnumerable<Symptom> Replicated(Examination found)
     {
-        foreach (var (id, report, unknown) in found.Replication?.Sites ?? [])
+        // A site without replication has nothing to report.
+        foreach (var (id, report, unknown) in (found.Replication?.Sites ?? []).Where(site => !site.IsOff))
         {
             var site = id.Value;
             if (report is null)
             {
-                // A site without replication has nothing to report.
-                if (unknown?.Contains("runs without replicated state", StringComparison.Ordinal) != true)
-                    yield return new(Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}",
-                        "check its silos");
+                yield return new(
+                    Sign.NotReported, site, $"site {site} does not report its replication status: {unknown}", "check its silos");
                 continue;
             }
 

@@ -1,6 +1,4 @@
-using ActiveActive.Client.Admin;
-
-namespace ActiveActive.Client.Verify;
+namespace ActiveActive.Drills.Verify;
 
 /// <summary>Has the holders compare every group of strong state, until each has passed what was acknowledged at its first step.</summary>
 /// <param name="step">Compares a group after a position.</param>
@@ -19,6 +17,14 @@ internal sealed class StrongVerifier(Func<int, long, CancellationToken, Task<Com
 
     /// <summary>The sites that must be in sync; null for all that should have a copy.</summary>
     public IReadOnlyCollection<string>? Sites { get; init; }
+
+    /// <summary>Compares every group that the sites know.</summary>
+    public Task<StrongResult> RunAsync(
+        OwnershipDocument ownership, TimeSpan wait, Action<string> progress, CancellationToken cancellationToken) =>
+        // Silos without an arbiter do not answer that question.
+        ownership is { Groups.Count: 0, Unknown.Count: > 0 }
+            ? Task.FromResult(new StrongResult { Skipped = "no silo answers for it, as in an installation without an arbiter" })
+            : RunAsync(ownership.Groups.Select(group => group.Group).DefaultIfEmpty(), wait, progress, cancellationToken);
 
     /// <param name="groups">Their numbers.</param>
     /// <param name="wait">How long a group may be without an owner, or a store out of sync.</param>
@@ -58,7 +64,7 @@ internal sealed class StrongVerifier(Func<int, long, CancellationToken, Task<Com
             else if (Take(cursor, done)) return;
             else (trouble, wait) = ("its stores do not take the newest writes out of the log", wait + InLog);
         }
-        catch (AdminException old) when (old.Slug == ErrorSlugs.NotFound)
+        catch (ActiveActiveException old) when (old.Slug == ErrorSlugs.NotFound)
         {
             _result.Skipped = "the gateway runs an earlier release";
             return;
