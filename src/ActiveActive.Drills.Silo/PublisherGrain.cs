@@ -7,9 +7,10 @@ using Orleans.Streams.Core;
 namespace ActiveActive.Silo.Trials;
 
 /// <inheritdoc cref="IPublisherGrain"/>
-[GrainType("test.publisher")]
+[GrainType(TrialTypes.Publisher)]
 internal sealed class PublisherGrain(
-    [StrongState("numbers")] IStrongState<NumbersState> numbers, IOutbox outbox, IStrongTransactions transactions) : Grain, IPublisherGrain
+    [StrongState("numbers")] IStrongState<NumbersState> numbers, IOutbox outbox, IStrongTransactions transactions)
+    : Grain, IPublisherGrain, IRemovableState
 {
     private static readonly OperationId Names = OperationId.Parse("test.event");
 
@@ -44,6 +45,16 @@ internal sealed class PublisherGrain(
         return new(await numbers.ReadAsync(state => state.Of(Key)), applied, streamed);
     }
 
+    public async Task RemoveState()
+    {
+        var found = await Get(CancellationToken.None);
+        // A late event would write its subscriber's state again.
+        if (!found.HaveCaughtUp()) throw new ConflictException($"events of {Key} are still on their way.");
+        if (found.Published.Length > 0) await numbers.ClearAsync();
+        if (found.Applied.Length > 0) await Subscriber("applied").Forget(Key);
+        if (found.Streamed is [_, ..]) await Subscriber("streamed").Forget(Key);
+    }
+
     private ISubscriberGrain Subscriber(string kind) => GrainFactory.GetGrain<ISubscriberGrain>($"{kind}/{Audience}");
 }
 
@@ -70,6 +81,10 @@ internal interface ISubscriberGrain : IGrainWithStringKey, IOutboxSubscriber<Pub
 {
     [ReadOnly, Alias("Of")]
     Task<long[]> Of(string publisher);
+
+    /// <summary>Drops a publisher's numbers, and with the last publisher its state.</summary>
+    [Alias("Forget")]
+    Task Forget(string publisher);
 }
 
 /// <summary>Records what the outbox or a stream brings.</summary>
@@ -78,6 +93,12 @@ internal sealed class SubscriberGrain([StrongState("numbers")] IStrongState<Numb
     : Grain, ISubscriberGrain, IStreamSubscriptionObserver
 {
     public Task<long[]> Of(string publisher) => numbers.ReadAsync(state => state.Of(publisher));
+
+    public async Task Forget(string publisher)
+    {
+        if (await numbers.ChangeAsync(state => (state, state.Numbers.Remove(publisher) && state.Numbers.Count == 0)))
+            await numbers.ClearAsync();
+    }
 
     public Task OnEventAsync(PublishedNumber item, OutboxDelivery delivery) => numbers.ChangeAsync(state => state.Add(item));
 

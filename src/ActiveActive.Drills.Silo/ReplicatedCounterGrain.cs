@@ -7,9 +7,9 @@ using Shop.Contracts;
 namespace ActiveActive.Silo.Trials;
 
 /// <summary>A counter for black-box tests, in both sites.</summary>
-[GrainType("test.replicated-counter"), Reentrant]
+[GrainType(TrialTypes.Counter), Reentrant]
 internal sealed class ReplicatedCounterGrain([ReplicatedState("counter")] IReplicatedState<TwoWayCounter> counter, IGrainContext context)
-    : IGrainBase, IReplicatedCounterGrain
+    : IGrainBase, IReplicatedCounterGrain, IRemovableState
 {
     public IGrainContext GrainContext => context;
 
@@ -23,6 +23,12 @@ internal sealed class ReplicatedCounterGrain([ReplicatedState("counter")] IRepli
         await counter.ChangeAsync((count, m) => count.Add(m, delta), Operation.Of(operation, "add", delta), cancellationToken);
         return ToCounter();
     }
+
+    public Task RemoveState() => counter.Value.IsEmpty ? Task.CompletedTask : counter.ChangeAsync((count, m) =>
+    {
+        count.Replace(m);
+        return TwoWayCounter.Empty;
+    });
 
     private ReplicatedCounter ToCounter() =>
         new((long)Int128.Clamp(counter.Value.Count, long.MinValue, long.MaxValue), (long)counter.Version);

@@ -8,9 +8,9 @@ using TextSet = ActiveActive.Crdts.AddWinsSet<string, ActiveActive.Crdts.TextCod
 namespace ActiveActive.Silo.Trials;
 
 /// <summary>A set for black-box tests, in both sites.</summary>
-[GrainType("test.replicated-set"), Reentrant]
+[GrainType(TrialTypes.Set), Reentrant]
 internal sealed class ReplicatedSetGrain(
-    [ReplicatedState("set")] IReplicatedState<TextSet> items, IGrainContext context) : IGrainBase, IReplicatedSetGrain
+    [ReplicatedState("set")] IReplicatedState<TextSet> items, IGrainContext context) : IGrainBase, IReplicatedSetGrain, IRemovableState
 {
     public IGrainContext GrainContext => context;
 
@@ -30,6 +30,8 @@ internal sealed class ReplicatedSetGrain(
         KeyText.Check("remove", item);
         return ChangeAsync((set, m) => set.Remove(m, item), Operation.Of(operation, "remove", item), cancellationToken);
     }
+
+    public Task RemoveState() => items.Value.IsEmpty ? Task.CompletedTask : items.ChangeAsync((set, m) => set.Clear(m));
 
     private ReplicatedSet ToSet() => new(items.Value.Items.ToArray(), (long)items.Version);
 

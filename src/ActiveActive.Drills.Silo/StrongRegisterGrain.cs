@@ -6,10 +6,10 @@ using Shop.Contracts;
 namespace ActiveActive.Silo.Trials;
 
 /// <summary>A register for black-box tests, owned by one site at a time.</summary>
-[GrainType("test.strong-register")]
+[GrainType(TrialTypes.Register)]
 internal sealed class StrongRegisterGrain(
     [StrongState("register")] IStrongState<RegisterState> register, IGrainContext context, ISiteIdentity site)
-    : IGrainBase, IStrongRegisterGrain, IClearableRegister, ITransactionalRegister
+    : IGrainBase, IStrongRegisterGrain, IClearableRegister, ITransactionalRegister, IRemovableState
 {
     /// <summary>Enough that changes are stored as patches, and little enough that the state is often written whole.</summary>
     private static readonly string Ballast = new('.', 4_000);
@@ -25,6 +25,11 @@ internal sealed class StrongRegisterGrain(
         ChangeAsync(state => state.CompareAndSet(from, to), Operation.Of(operation, "cas", from ?? (object)"none", to), cancellationToken);
 
     public Task Clear(OperationId operation, CancellationToken cancellationToken) => register.ClearAsync(operation, cancellationToken);
+
+    public async Task RemoveState()
+    {
+        if (await register.ReadAsync(state => state.Version > 0)) await register.ClearAsync();
+    }
 
     public Task<long?> Take(RegisterStep step) => step switch
     {

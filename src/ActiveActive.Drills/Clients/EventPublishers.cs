@@ -7,24 +7,27 @@ using ActiveActive.Drills.Runs;
 namespace ActiveActive.Drills.Clients;
 
 /// <summary>Clients that publish unique numbers through a few shared publishers, with their history. Thread-safe.</summary>
-/// <param name="prefix">Prefix of all keys; must be new to the installation.</param>
+/// <param name="prefix">Prefix of all keys, which names the subscribers; with the tag, it must be new to the installation.</param>
 /// <param name="time">The clock of the history.</param>
-internal sealed class EventPublishers(string prefix, TimeProvider time)
+/// <param name="tag">Tells its publishers from those that have had the same subscribers.</param>
+internal sealed class EventPublishers(string prefix, TimeProvider time, string tag = "")
 {
     private const int MostAttempts = 3;
 
-    private readonly KeyWindow _keys = new(prefix, width: 4);
     private readonly ConcurrentQueue<(string Key, RecordedEvent Call)> _calls = [];
     private long _lastNumber;
     private volatile Attempts? _served;
+
+    /// <summary>Keys of publishers.</summary>
+    public KeyWindow Keys { get; } = new(prefix, width: 4, tag);
 
     /// <summary>Runs one client. It gives up if silos or gateways turn out to be of a release without the outbox.</summary>
     public async Task RunAsync(Attempts attempts, CancellationToken stop, CancellationToken abort)
     {
         for (var refusals = 0; !stop.IsCancellationRequested && refusals < MostAttempts;)
         {
-            var (key, number) = (_keys.Next(attempts.Pace.Random, attempts.Pace.Elapsed), Interlocked.Increment(ref _lastNumber));
-            var call = GatewayCall.Write(HttpMethod.Post, PathOf(key), new() { ["value"] = number }, $"{prefix}-{number}");
+            var (key, number) = (Keys.Next(attempts.Pace.Random, attempts.Pace.Elapsed), Interlocked.Increment(ref _lastNumber));
+            var call = GatewayCall.Write(HttpMethod.Post, PathOf(key), new() { ["value"] = number }, $"{prefix}-{tag}{number}");
             var reply = await attempts.WhileInDoubtAsync(call, MostAttempts, stop, abort);
             _calls.Enqueue((key, new(number, reply.Outcome, attempts.Now)));
             if (reply.IsSuccess) _served = attempts;
@@ -47,7 +50,7 @@ internal sealed class EventPublishers(string prefix, TimeProvider time)
             PublishedNumbers? found = null;
             await attempts.UntilAsync(
                 async () => await attempts.OnceAsync(GatewayCall.Get(PathOf(calls.Key)), abort) is { IsSuccess: true } reply
-                    && HaveCaughtUp(found = reply.Body.Deserialize(RunJson.Default.PublishedNumbers)!),
+                    && (found = reply.Body.Deserialize(RunJson.Default.PublishedNumbers)!).HaveCaughtUp(),
                 within - time.GetElapsedTime(began), abort);
             publishers.Add(new(calls.Key, [.. calls], found));
         }
@@ -56,7 +59,4 @@ internal sealed class EventPublishers(string prefix, TimeProvider time)
     }
 
     private static string PathOf(string key) => $"/test/events/{key}";
-
-    private static bool HaveCaughtUp(PublishedNumbers found) =>
-        found.Published is not [.., var last] || (found.Applied.Contains(last) && found.Streamed?.Contains(last) != false);
 }

@@ -77,7 +77,11 @@ internal sealed record GatewayCall
         {
             cancellationToken.ThrowIfCancellationRequested();
             // Without a connection nothing was sent. One that is reset as it opens comes as a bare SocketException.
-            return error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+            return error is HttpRequestException
+            {
+                // The name of a container that has stopped is no longer resolved.
+                HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+            }
                 ? GatewayReply.None with { Outcome = RecordedOutcome.NotApplied } : GatewayReply.None;
         }
     }

@@ -25,6 +25,9 @@ internal sealed class RegisterBank(string prefix)
     private readonly ConcurrentQueue<RecordedAudit> _audits = new();
     private int _count;
 
+    /// <summary>Keys of its registers.</summary>
+    public IReadOnlyList<string> Keys => _accounts;
+
     /// <summary>What the clients observed.</summary>
     public RecordedLedger Ledger => new("registers", _accounts.ToDictionary(a => a, _ => new Balance(0)), [.. _transfers], [.. _audits])
     {

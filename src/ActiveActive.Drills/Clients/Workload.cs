@@ -16,11 +16,16 @@ namespace ActiveActive.Drills.Clients;
 /// <param name="time">The clock of the history.</param>
 internal sealed class Workload(string prefix, int registers, int sets, int counters, TimeSpan busyFor, TimeProvider time)
 {
-    private readonly KeyWindow _registers = new($"{prefix}r", registers);
     private long _lastValue;
 
     /// <inheritdoc cref="StrongClient.Clears"/>
     public bool ClearsRegisters { get; init; }
+
+    /// <summary>False starts no clients of replicated state, for an installation that has none.</summary>
+    public bool IsReplicated { get; init; } = true;
+
+    /// <summary>Keys of registers.</summary>
+    public KeyWindow Registers { get; } = new($"{prefix}r", registers);
 
     /// <summary>Keys of sets.</summary>
     public KeyWindow Sets { get; } = new($"{prefix}s", sets);
@@ -50,9 +55,11 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
         return
         [
             new StrongClient(
-                name('s'), new Attempts(caller, strong, time), Strong, () => _registers.Next(strong.Random, strong.Elapsed),
+                name('s'), new Attempts(caller, strong, time), Strong, () => Registers.Next(strong.Random, strong.Elapsed),
                 () => Interlocked.Increment(ref _lastValue)) { Clears = ClearsRegisters }.RunAsync(stop, abort),
-            new ReplicatedClient(name('r'), caller, Replicated, turns, Sets, Counters, replicated, staysHome).RunAsync(stop, abort),
+            IsReplicated
+                ? new ReplicatedClient(name('r'), caller, Replicated, turns, Sets, Counters, replicated, staysHome).RunAsync(stop, abort)
+                : Task.CompletedTask,
         ];
     }
 
@@ -111,7 +118,8 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
 /// </summary>
 /// <param name="prefix">Prefix of their names.</param>
 /// <param name="width">How many are current at a time.</param>
-internal sealed class KeyWindow(string prefix, int width)
+/// <param name="tag">Follows the last dash of their names.</param>
+internal sealed class KeyWindow(string prefix, int width, string tag = "")
 {
     /// <summary>How long keys are current.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(20);
@@ -123,8 +131,14 @@ internal sealed class KeyWindow(string prefix, int width)
     {
         var generation = (int)(elapsed / Period);
         if (random.Next(OneInOld) == 0) generation = random.Next(generation + 1);
-        return string.Create(CultureInfo.InvariantCulture, $"{prefix}{generation}-{random.Next(width)}");
+        return Key(generation, random.Next(width));
     }
+
+    /// <summary>Every key that may have been used by some time.</summary>
+    public IEnumerable<string> Until(TimeSpan elapsed) =>
+        from generation in Enumerable.Range(0, (int)(elapsed / Period) + 1) from n in Enumerable.Range(0, width) select Key(generation, n);
+
+    private string Key(int generation, int n) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{generation}-{tag}{n}");
 }
 
 /// <summary>A client's speed and randomness. One per client.</summary>

@@ -21,4 +21,8 @@ internal interface IPublisherGrain : IGrainWithStringKey
 /// <param name="Streamed">Those that have also passed through a shared stream; null if there is none.</param>
 [GenerateSerializer, Immutable, Alias("test.PublishedNumbers")]
 internal sealed record PublishedNumbers(
-    [property: Id(0)] long[] Published, [property: Id(1)] long[] Applied, [property: Id(2)] long[]? Streamed = null);
+    [property: Id(0)] long[] Published, [property: Id(1)] long[] Applied, [property: Id(2)] long[]? Streamed = null)
+{
+    /// <summary>Whether the subscribers have the last event.</summary>
+    public bool HaveCaughtUp() => Published is not [.., var last] || (Applied.Contains(last) && Streamed?.Contains(last) != false);
+}

@@ -21,10 +21,11 @@ internal static class DrillJudge
 
     /// <summary>The data correctness checks. A run's other checks concern its faults, or things only a local world exposes.</summary>
     private static readonly string[] OfData =
-    [
-        "StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce", "RegistersAnswer",
-        "Linearizability", nameof(MoneyKept), TransactionChecks.Answer, nameof(EventsDelivered),
-    ];
+        ["RegistersAnswer", "Linearizability", nameof(MoneyKept), TransactionChecks.Answer, nameof(EventsDelivered)];
+
+    /// <summary>Those of replicated state. Where there is none, they would hold without having seen anything.</summary>
+    private static readonly string[] OfReplicated =
+        ["StatesIdentical", "AddsKept", "RemovalsStay", "NothingInvented", "CountersExact", "AppliedOnce"];
 
     /// <summary>Judges.</summary>
     /// <param name="run">What its callers observed, and what the sites held at the end.</param>
@@ -49,19 +50,23 @@ internal static class DrillJudge
                 }),
             ],
         };
-        var verdicts = RunChecker.Check(known).Where(v => OfData.Contains(v.Name)).ToArray();
-        int Broken(string name) =>
-            verdicts.Single(v => v.Name == name).Violations.Count(v => !v.Contains("undecided", StringComparison.OrdinalIgnoreCase));
+        var isReplicated = run.Replicated.Count > 0;
+        var verdicts = RunChecker.Check(known)
+            .Where(v => OfData.Contains(v.Name) || (isReplicated && OfReplicated.Contains(v.Name))).ToArray();
+        int Broken(string name) => verdicts.Where(v => v.Name == name).SelectMany(v => v.Violations)
+            .Count(v => !v.Contains("undecided", StringComparison.OrdinalIgnoreCase));
         var doubled = Broken("AppliedOnce");
         // A counter that only a duplicate explains is wrong, but not a lost write.
         var lost = Broken("AddsKept") + Broken("Linearizability") + Math.Max(0, Broken("CountersExact") - doubled);
         var calls = Outcomes(run).ToArray();
         var figures = new List<DrillFigure>
         {
-            new("writes acknowledged", Acknowledged(run), ""), new(Lost, lost, "", 0), new(Doubled, doubled, "", 0),
+            new("writes acknowledged", Acknowledged(run), ""), new(Lost, lost, "", 0),
             new("calls that failed", calls.Length == 0 ? 0 : Math.Round(100.0 * calls.Count(c => !c.IsServed) / calls.Length, 2), "%",
                 objectives.FailedPercent),
         };
+        // A register that is written twice shows as not linearizable.
+        if (isReplicated) figures.Insert(2, new(Doubled, doubled, "", 0));
         if (run.Ledgers.Count > 0) figures.Add(new("transfers acknowledged", TransactionChecks.Acknowledged(run), ""));
         if (run.Publishers.Count > 0) figures.Add(new("events applied", run.Publishers.Sum(one => one.Found?.Applied.Length ?? 0), ""));
         if (unread.Count > 0) figures.Add(new("objects that could not be read", unread.Count, "", 0));
@@ -70,7 +75,7 @@ internal static class DrillJudge
             .Select(SiteOf).Distinct().Order(StringComparer.Ordinal))
         {
             var (replicated, strong) = RunFigures.WritesOf(run, client => SiteOf(client) == site);
-            figures.Add(Paused($"{Pause} of replicated writes, callers of site {site}", replicated));
+            if (isReplicated) figures.Add(Paused($"{Pause} of replicated writes, callers of site {site}", replicated));
             figures.Add(Paused($"{Pause} of strong writes, callers of site {site}", strong));
         }
 

@@ -44,6 +44,12 @@ internal sealed record DrillReport
     /// <summary>The results of the data checks.</summary>
     public IReadOnlyList<DrillVerdict> Verdicts { get; set; } = [];
 
+    /// <summary>What the drill says nothing about, each with the reason.</summary>
+    public IReadOnlyList<string> NotChecked { get; set; } = [];
+
+    /// <summary>Why state of the drill's own grains was left in the stores; empty if it was removed.</summary>
+    public string Left { get; set; } = "";
+
     /// <summary>Calls over time: successes and failures per slice of <see cref="SliceSeconds"/>.</summary>
     public IReadOnlyList<int[]> Calls { get; set; } = [];
 
@@ -102,4 +108,8 @@ internal sealed record DrillFigure(string Name, double Value, string Unit, doubl
 /// <param name="Promise">The guarantee checked.</param>
 /// <param name="Violations">How often it was broken.</param>
 /// <param name="First">The first few cases, in words.</param>
-internal sealed record DrillVerdict(string Promise, int Violations, IReadOnlyList<string> First);
+internal sealed record DrillVerdict(string Promise, int Violations, IReadOnlyList<string> First)
+{
+    /// <summary>What a verification of all data has found, in words; null for a check of the drill's own callers.</summary>
+    public string? Result { get; init; }
+}

@@ -51,14 +51,20 @@ internal static class HtmlReport
                 + $"{Text(happened.Text)}</li>");
         page.Append("</ol><h2>Proof on the data</h2><table><tr><th>Check</th><th>Result</th></tr>");
         foreach (var proof in report.Verdicts)
-            page.Append(CultureInfo.InvariantCulture, $"""
-                <tr><td>{Text(proof.Promise)}</td><td>{(proof.Violations == 0 ? "<span class=\"good\">held</span>"
-                    : $"<span class=\"bad\">broken {proof.Violations} times</span><br>"
-                        + $"{string.Join("<br>", proof.First.Select(Text))}")}</td></tr>
-                """);
-        return page.Append(report.Verdicts.Count == 0 ? "<tr><td colspan=\"2\">The data were not checked.</td></tr>" : "")
-            .Append("</table></main></body></html>\n").ToString();
+            page.Append(CultureInfo.InvariantCulture, $"<tr><td>{Text(proof.Promise)}</td><td>{Found(proof)}</td></tr>");
+        page.Append(report.Verdicts.Count == 0 ? "<tr><td colspan=\"2\">The data were not checked.</td></tr>" : "").Append("</table>");
+        if (report.NotChecked.Count > 0)
+            page.Append("<h2>Not checked</h2><ul>").AppendJoin("", report.NotChecked.Select(what => $"<li>{Text(what)}</li>"))
+                .Append("</ul>");
+        if (report.Left.Length > 0)
+            page.Append(CultureInfo.InvariantCulture, $"<p class=\"why\">The drill's own state was left: {Text(report.Left)}</p>");
+        return page.Append("</main></body></html>\n").ToString();
     }
+
+    private static string Found(DrillVerdict proof) => proof.Violations == 0
+        ? $"<span class=\"good\">{Text(proof.Result ?? "held")}</span>"
+        : $"<span class=\"bad\">{Text(proof.Result ?? $"broken {proof.Violations} times")}</span>"
+            + string.Concat(proof.First.Where(one => one != proof.Result).Select(one => $"<br>{Text(one)}"));
 
     /// <summary>Calls over time, with a line where a fault began or ended.</summary>
     private static string Chart(DrillReport report)

@@ -24,12 +24,23 @@ internal static class JUnitReport
         // A drill can fail because a condition never held, which has no test case of its own.
         if (failures == 0 && report.Outcome == DrillOutcome.Failed)
             (cases[0], failures) = (Case("the drill was carried through", Or(report.Why)), 1);
+        foreach (var what in report.NotChecked)
+        {
+            cases.Add(Case($"not checked: {what}", null));
+            cases[^1].Add(new XElement("skipped"));
+        }
+
+        string[] said =
+        [
+            .. report.Verdicts.Where(v => v.Result is not null).Select(v => $"{v.Promise}: {v.Result}"),
+            .. report.Left.Length > 0 ? [$"the drill's own state was left: {report.Left}"] : Array.Empty<string>(),
+        ];
         return new XDocument(new XElement(
             "testsuite", new XAttribute("name", $"{kind} {report.Drill}"), new XAttribute("tests", cases.Count),
-            new XAttribute("failures", failures),
+            new XAttribute("failures", failures), new XAttribute("skipped", report.NotChecked.Count),
             new XAttribute("timestamp", report.BeganAt.UtcDateTime.ToString("s", CultureInfo.InvariantCulture)),
             new XAttribute("time", (report.EndedAt - report.BeganAt).TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture)),
-            cases)).ToString();
+            cases, new XElement("system-out", Legal(string.Join('\n', said))))).ToString();
 
         XElement Case(string name, string? failure) => new(
             "testcase", new XAttribute("classname", $"{kind}.{report.Drill}"), new XAttribute("name", Legal(name)),

@@ -12,7 +12,7 @@ internal static class MissingParts
     public static string? First(WorldDocument world, ReplicationDocument replication, OwnershipDocument ownership)
     {
         if (Down(world) is { } down) return $"{down.Name} is {down.Status}";
-        foreach (var site in replication.Sites)
+        foreach (var site in replication.Sites.Where(site => !site.IsOff))
         {
             // Until it is complete, the inbound backlog has not been counted.
             if (site.Report is not { SilentSilos.Count: 0, LostIfDied.IsComplete: true } report)
@@ -29,6 +29,15 @@ internal static class MissingParts
         return ownership.Far is { IsPromoted: false } far && far is not { Trouble: null, BehindMs: not null }
             ? $"the far site {far.Site} does not follow yet: {far.Trouble}" : null;
     }
+
+    /// <summary>How many silos are up in each site.</summary>
+    public static Dictionary<string, int> Silos(WorldDocument world) =>
+        world.Sites.ToDictionary(site => site.Site, site => world.Silos.Count(s => s.Site == site.Site && s.Status == WorldStatus.Up));
+
+    /// <summary>A site with fewer silos than it had; null if there is none. Without a supervisor, only this shows a lost silo.</summary>
+    public static string? FewerSilos(WorldDocument world, IReadOnlyDictionary<string, int> before) =>
+        Silos(world).Where(now => now.Value < before.GetValueOrDefault(now.Key))
+        .Select(now => $"site {now.Key} has {now.Value} of its {before[now.Key]} silos").FirstOrDefault();
 
     /// <summary>Whether a known process is missing; one that was never reported does not count.</summary>
     /// <remarks>Without a supervisor, silos are known from cluster membership, which keeps removed ones for a while.</remarks>

@@ -54,7 +54,8 @@ internal static class AdminServices
         services.AddHostedService<TakeOverAudit>();
         services.AddSingleton<HistoryRecorder>().AddHostedService(s => s.GetRequiredService<HistoryRecorder>());
         services.AddSingleton(settings.Drills).AddSingleton<AdminAddress>().AddSingleton<DrillLibrary>().AddSingleton<DrillBoard>()
-            .AddSingleton<DrillMetrics>().AddSingleton<DrillHands>().AddSingleton<DrillFaults>().AddSingleton<DrillDesk>();
+            .AddSingleton<DrillMetrics>().AddSingleton<DrillHands>().AddSingleton<DrillFaults>().AddSingleton<ClientFaults>()
+            .AddSingleton<DrillVerification>().AddSingleton<DrillCleanup>().AddSingleton<DrillDesk>();
         // The desk stops first, and with it the running drill.
         services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
         Checkup.AddTo(services);

@@ -37,11 +37,18 @@ function drillRow({ name, about, next }) {
       { kind: 'small danger', label: `Run ${name}`, off: off || (!areFaultsArmed() && 'Switch the fault buttons on first') })]];
 }
 
+// The listing has the verdicts on all data alone; the page behind the link has the rest.
+function dataWords({ verdicts = [], notChecked = [], left }) {
+  const isSame = verdicts.every(verdict => verdict.violations === 0);
+  return [verdicts.length > 0 && (isSame ? 'all data verified' : verdicts.find(verdict => verdict.violations > 0).result.split(':')[0]),
+    notChecked.length > 0 && `${notChecked.length} not checked`, left && 'its own state was left'];
+}
+
 function reportItem(report) {
   const tone = report.isPractice || report.outcome === 'Aborted' ? 'plain' : report.outcome === 'Passed' ? 'up' : 'down';
   return h('li', null, pill(`${report.isPractice ? 'practice: ' : ''}${report.outcome.toLowerCase()}`, tone),
     h('a', { href: `admin/drills/${encodeURIComponent(report.id)}?as=html`, target: '_blank', rel: 'noopener noreferrer' }, report.drill),
-    muted(report.why), spring(), muted(dateAndTime(report.beganAt)));
+    muted([report.why, ...dataWords(report)].filter(Boolean).join('; ')), spring(), muted(dateAndTime(report.beganAt)));
 }
 
 function drillsCard() {

@@ -44,6 +44,13 @@ public sealed class AdminClient : IDisposable
     public AdminClient(Uri admin, string key, HttpClient http) =>
         (_admins, _key, _http, _isShared) = ([admin], new AuthenticationHeaderValue("Bearer", key), http, true);
 
+    private AdminClient(AdminClient other, int first) =>
+        (_admins, _key, _http, _isShared) = ([.. other._admins.Skip(first), .. other._admins.Take(first)], other._key, other._http, true);
+
+    /// <summary>For each listener, a client that tries it first. They end with this one.</summary>
+    internal IEnumerable<AdminClient> FromEachListener() =>
+        _admins.Select((_, first) => new AdminClient(this, first) { CurrentKey = CurrentKey });
+
     /// <summary>Supplies the key for each call, so a long-running command survives a rotation.</summary>
     internal Func<string>? CurrentKey { get; init; }
 

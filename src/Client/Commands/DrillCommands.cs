@@ -6,6 +6,7 @@ using ActiveActive.Client.Admin;
 using ActiveActive.Client.Files;
 using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
+using ActiveActive.Drills.Nemesis;
 using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
@@ -66,19 +67,23 @@ internal static class DrillCommands
         var drill = new AskedDrill();
         var force = new Option<bool>("--force") { Description = "run even if the system is already degraded" };
         var noWait = new Option<bool>("--no-wait") { Description = "start it and return immediately" };
-        var command = new Command("run", "Run a drill. Exits 0 if every objective was met and no write was lost.");
+        var command = new Command(
+            "run", "Run a drill. Exits 0 if every objective was met, no write was lost and all data is verified.");
         drill.AddTo(command);
         foreach (var option in new Option[] { force, noWait }) command.Options.Add(option);
         command.SetAction(async (parsed, stop) =>
         {
             var (body, file) = drill.Read(parsed);
             body["force"] = parsed.GetValue(force);
+            var program = drill.FaultCommand.Read(parsed);
+            if (program is not null && parsed.GetValue(noWait))
+                throw new UsageException("--fault-command needs a command that waits for the drill: leave out --no-wait.");
             using var admin = drill.Admin(common, parsed);
             try
             {
-                var run = await admin.BeginDrillAsync(body.ToJsonString(), stop).ConfigureAwait(false);
+                var (runner, run) = await BeginAsync(admin, body.ToJsonString(), stop).ConfigureAwait(false);
                 var id = run.GetProperty("id").GetString()!;
-                if (!parsed.GetValue(noWait)) return await WatchAsync(common, parsed, admin, id, stop).ConfigureAwait(false);
+                if (!parsed.GetValue(noWait)) return await WatchAsync(common, parsed, runner, id, program, stop).ConfigureAwait(false);
                 common.Screen(parsed).Show(
                     run, console => console.WriteLine($"{Text(run, "gateway")} runs it: 'client drill watch' shows how it goes"));
                 return ClientProgram.Ok;
@@ -91,29 +96,59 @@ internal static class DrillCommands
         return command;
     }
 
+    /// <summary>Begins it at the first gateway that it does not take down.</summary>
+    private static async Task<(AdminClient Runner, JsonElement Run)> BeginAsync(AdminClient admin, string body, CancellationToken stop)
+    {
+        AdminException? refusal = null;
+        foreach (var runner in admin.FromEachListener())
+        {
+            try
+            {
+                return (runner, await runner.BeginDrillAsync(body, stop).ConfigureAwait(false));
+            }
+            catch (AdminException refused)
+                when (refused.Slug == ErrorSlugs.Conflict && refused.Message.Contains("would take down", StringComparison.Ordinal))
+            {
+                refusal = refused;
+            }
+        }
+
+        throw refusal!;
+    }
+
     private static Command Watch(CommonOptions common)
     {
-        var command = new Command("watch", "Follow the running drill until it ends. Same exit code as 'run'.");
+        var faultCommand = new FaultCommandOption();
+        var command = new Command("watch", "Follow the running drill until it ends. Same exit code as 'run'.") { faultCommand };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
+            var program = faultCommand.Read(parsed);
             var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
             if (!drills.TryGetProperty("run", out var run))
                 throw Text(drills, "unknown") is { Length: > 0 } unknown
                     ? new AdminException(ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, unknown) : new UsageException(
                         "no drill has run yet: start one with 'client drill run NAME'.");
-            return await WatchAsync(common, parsed, admin, Text(run, "id"), stop).ConfigureAwait(false);
+            return await WatchAsync(common, parsed, admin, Text(run, "id"), program, stop).ConfigureAwait(false);
         });
     }
 
     private static Command Abort(CommonOptions common)
     {
-        var command = new Command("abort", "Abort the running drill and undo its changes. A second abort skips the cleanup.");
+        var faultCommand = new FaultCommandOption();
+        var command = new Command("abort", "Abort the running drill and undo its changes. A second abort skips the cleanup.")
+        { faultCommand };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            var run = await admin.AbortDrillAsync(stop).ConfigureAwait(false);
-            common.Screen(parsed).Show(run, console => console.WriteLine(
+            var (screen, program) = (common.Screen(parsed), faultCommand.Read(parsed));
+            var run = await (program is null ? admin.AbortDrillAsync(stop) : OperatorFaults.AbortAsync(admin, stop)).ConfigureAwait(false);
+            screen.Show(run, console => console.WriteLine(
                 run.TryGetProperty("givenUpBy", out _) ? $"{Text(run, "drill")} ends, and things are left as they are"
                     : $"{Text(run, "gateway")} ends {Text(run, "drill")} and puts everything back"));
+            if (program is not null)
+                return await new OperatorFaults(program, admin, Text(run, "id"), screen, TimeProvider.System).LeaveAsync()
+                    .ConfigureAwait(false) ? ClientProgram.Ok : ClientProgram.Failed;
+            if (OperatorFaults.HasAny(run))
+                screen.Line("a client ends its faults; if the one that began them is gone: client drill abort --fault-command PROGRAM");
             return ClientProgram.Ok;
         });
     }
@@ -151,35 +186,53 @@ internal static class DrillCommands
     }
 
     private static async Task<int> WatchAsync(
-        CommonOptions common, ParseResult parsed, AdminClient admin, string id, CancellationToken stop)
+        CommonOptions common, ParseResult parsed, AdminClient admin, string id, FaultProgram? program, CancellationToken stop)
     {
         var screen = common.Screen(parsed);
-        var told = new HashSet<string>(StringComparer.Ordinal);
+        var faults = program is null ? null : new OperatorFaults(program, admin, id, screen, TimeProvider.System);
+        var code = ClientProgram.Failed;
         try
         {
-            while (true)
-            {
-                try
-                {
-                    var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
-                    var isKnown = drills.TryGetProperty("run", out var run);
-                    if (isKnown && (Text(run, "id") != id || Text(run, "phase") == "Over"))
-                        return await ShowAsync(common, parsed, admin, id, Tell, stop).ConfigureAwait(false);
-                    if (isKnown) Tell(run); // else the arbiter elects a new leader, and the drill goes on
-                }
-                catch (AdminException away)
-                    when (away.Slug is ErrorSlugs.SiteUnavailable or ErrorSlugs.OutcomeUnknown or ErrorSlugs.ArbiterUnreachable)
-                {
-                    // Expected in many drills. The drill continues.
-                }
-
-                await Task.Delay(LookEvery, stop).ConfigureAwait(false);
-            }
+            code = await FollowAsync(common, parsed, admin, id, faults, stop).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            screen.Line("the drill goes on; 'client drill watch' shows it again, 'client drill abort' ends it");
-            return ClientProgram.Failed;
+            screen.Line(faults is null ? "the drill goes on; 'client drill watch' shows it again, 'client drill abort' ends it"
+                : "ending the drill's steps and faults; 'client drill watch' shows the rest");
+        }
+        finally
+        {
+            if (faults is not null && !await faults.LeaveAsync().ConfigureAwait(false)) code = ClientProgram.Failed;
+        }
+
+        return code;
+    }
+
+    private static async Task<int> FollowAsync(
+        CommonOptions common, ParseResult parsed, AdminClient admin, string id, OperatorFaults? faults, CancellationToken stop)
+    {
+        var screen = common.Screen(parsed);
+        var told = new HashSet<string>(StringComparer.Ordinal);
+        while (true)
+        {
+            try
+            {
+                var drills = await admin.GetDrillsAsync(stop).ConfigureAwait(false);
+                var isKnown = drills.TryGetProperty("run", out var run);
+                if (isKnown && (Text(run, "id") != id || Text(run, "phase") == "Over"))
+                    return await ShowAsync(common, parsed, admin, id, Tell, stop).ConfigureAwait(false);
+                if (isKnown) Tell(run); // else the arbiter elects a new leader, and the drill goes on
+                if (faults is not null) await faults.ServeAsync(drills, stop).ConfigureAwait(false);
+            }
+            catch (AdminException away)
+                when (away.Slug is ErrorSlugs.SiteUnavailable or ErrorSlugs.OutcomeUnknown or ErrorSlugs.ArbiterUnreachable
+                    or ErrorSlugs.Overloaded)
+            {
+                // Expected in many drills. The drill continues.
+            }
+
+            if (faults is not null) await faults.EndOverdueAsync().ConfigureAwait(false);
+            await Task.Delay(LookEvery, stop).ConfigureAwait(false);
         }
 
         void Tell(JsonElement of)
@@ -220,15 +273,30 @@ internal static class DrillCommands
             console.Write(table);
         }
 
-        var broken = report.GetProperty("verdicts").EnumerateArray().Where(v => v.GetProperty("violations").GetInt32() > 0).ToArray();
-        foreach (var verdict in broken)
-            console.WriteLine($"broken: {Text(verdict, "promise")}: {verdict.GetProperty("first")[0].GetString()}");
-        if (report.GetProperty("verdicts").GetArrayLength() is > 0 and var checks && broken.Length == 0)
-            console.WriteLine($"all {checks} checks of the data held");
+        PrintVerdicts(console, report);
         if (IsPractice(report)) console.WriteLine("this was practice: no fault was made, so it says nothing of a loss");
         var why = Text(report, "why");
         console.WriteLine($"{Text(report, "drill")} {Outcome(report)}{(why.Length > 0 ? $": {why}" : "")} "
             + $"(client drill report {Text(report, "id")} --html FILE)");
+    }
+
+    private static void PrintVerdicts(IAnsiConsole console, JsonElement report)
+    {
+        var isOfAll = report.GetProperty("verdicts").EnumerateArray().ToLookup(v => Text(v, "result").Length > 0);
+        var broken = isOfAll[false].Where(v => v.GetProperty("violations").GetInt32() > 0).ToArray();
+        foreach (var verdict in broken)
+            console.WriteLine($"broken: {Text(verdict, "promise")}: {verdict.GetProperty("first")[0].GetString()}");
+        if (isOfAll[false].Count() is > 0 and var checks && broken.Length == 0)
+            console.WriteLine($"all {checks} checks of the drill's own data held");
+        foreach (var verdict in isOfAll[true])
+        {
+            console.WriteLine($"{Text(verdict, "promise")}? {Text(verdict, "result")}");
+            foreach (var one in GatewayReports.Items(verdict, "first").Select(one => $"{one}").Except([Text(verdict, "result")]))
+                console.WriteLine($"  {one}");
+        }
+
+        foreach (var what in GatewayReports.Items(report, "notChecked")) console.WriteLine($"not checked: {what}");
+        if (Text(report, "left") is { Length: > 0 } left) console.WriteLine($"the drill's own state was left: {left}");
     }
 
     private static void Print(IAnsiConsole console, JsonElement drills)
@@ -282,11 +350,14 @@ internal static class DrillCommands
         };
         private readonly Option<bool> _practice = new("--practice") { Description = "run everything except the faults" };
 
+        public FaultCommandOption FaultCommand { get; } = new();
+
         public void AddTo(Command command)
         {
             command.Arguments.Add(_drill);
             command.Options.Add(_site);
             command.Options.Add(_practice);
+            command.Options.Add(FaultCommand);
         }
 
         /// <summary>The request, and the drill's file; null for a drill selected by name.</summary>
@@ -300,6 +371,7 @@ internal static class DrillCommands
                 ["practice"] = parsed.GetValue(_practice),
             };
             if (parsed.GetValue(_site) is { } about) body["site"] = about;
+            if (FaultCommand.Read(parsed) is not null) body["clientFaults"] = true;
             return (body, file);
         }
 

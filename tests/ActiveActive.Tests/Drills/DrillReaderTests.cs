@@ -25,6 +25,14 @@ public sealed class DrillReaderTests
             }
     }
 
+    /// <summary>The programs for Compose and Kubernetes know these.</summary>
+    [Fact]
+    public void Supplied_AskForFiveFaults() => Assert.Equal(
+        ["kill arbiter:b", "cut link:b-a", "kill silo:b", "kill site:b", "pause store:b"],
+        new DrillLibrary(new DrillSettings(null, null, [])).Read().Drills.Values
+            .SelectMany(drill => new DrillReader(SiteId.Parse("b"), Sites).Read(drill).Steps.OfType<FaultStep>())
+            .Select(step => $"{step.Kind} {step.Target}"));
+
     [Fact]
     public void Placeholders_StandForTheSiteAndTheOther()
     {

@@ -47,7 +47,7 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         var report = JsonDocument.Parse(await admin.GetDrillReportAsync("last", "json", TestContext.Current.CancellationToken)).RootElement;
         Assert.Equal(("loss", "Passed"), (report.GetProperty("drill").GetString(), report.GetProperty("outcome").GetString()));
         Assert.True(report.GetProperty("figures")[0].GetProperty("value").GetDouble() > 100, "hardly anything was written");
-        Assert.Equal(11, report.GetProperty("verdicts").GetArrayLength());
+        Assert.Equal((13, ""), (report.GetProperty("verdicts").GetArrayLength(), report.GetProperty("left").GetString()));
         Assert.Contains("S18, S19", report.GetProperty("verdicts").GetRawText(), StringComparison.Ordinal);
         await WholeAsync();
         await DashboardsShowWhatThereIsAsync();

@@ -13,10 +13,13 @@ namespace ActiveActive.Gateway.Admin.Drills;
 internal sealed partial class DrillDesk(
     DrillBoard board, DrillLibrary library, DrillHands hands, DrillFaults faults, GatewaySettings settings, GatewayFiles files,
     PolicyExchange exchange, AdminAddress address, IMultiClusterClient clusters, ITrafficControl traffic, AuditTrail audit,
-    DrillMetrics metrics, TimeProvider time, ILogger<DrillDesk> logger)
+    DrillVerification verification, DrillCleanup cleanup, DrillMetrics metrics, TimeProvider time, ILogger<DrillDesk> logger)
     : IHostedService, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>A lost machine refuses no connection: it is silent. Its callers must not wait longer for that than real ones.</summary>
+    private static readonly TimeSpan Connecting = TimeSpan.FromSeconds(2);
 
     private readonly ILogger _logger = logger;
     private readonly string _name = settings.Gateway.Name;
@@ -44,7 +47,7 @@ internal sealed partial class DrillDesk(
         {
             var state = (await board.ReadAsync(CancellationToken.None)).State;
             var reports = await board.ReportsAsync(CancellationToken.None);
-            return new DrillListing(state.Run, drills, [.. reports.Select(Listed)], problems);
+            return new DrillListing(state.Run, drills, [.. reports.Select(Listed)], problems) { Asks = state.Asks };
         }
         catch (ArbiterUnreachableException error)
         {
@@ -52,8 +55,9 @@ internal sealed partial class DrillDesk(
         }
     }
 
-    /// <summary>Without its details.</summary>
-    private static DrillReport Listed(DrillReport report) => report with { Events = [], Calls = [], Verdicts = [] };
+    /// <summary>Without its details, but with the verdicts on all data.</summary>
+    private static DrillReport Listed(DrillReport report) =>
+        report with { Events = [], Calls = [], Verdicts = [.. report.Verdicts.Where(v => v.Result is not null)] };
 
     /// <summary>What a drill would do, as a dry run.</summary>
     /// <exception cref="InvalidRequestException">It is invalid.</exception>
@@ -89,12 +93,13 @@ internal sealed partial class DrillDesk(
         if (Elsewhere(plan, made, asked.IsPractice) is { } reason) throw new ConflictException(reason);
         if (settings.Sites.All.Any(site => clusters.Lacks(site, Packages.Drills)))
             throw new ConflictException($"the silos lack the grains that a drill calls: {Packages.Remedy(Packages.Drills)}.");
-        if (!asked.IsForced && await hands.MissingAsync(stop) is { } missing)
+        if (!asked.IsForced && await hands.MissingAsync(silos: null, stop) is { } missing)
             throw new ConflictException($"the installation is already degraded: {missing}. Fix that first, or start the drill with force.");
         var run = new DrillRun
         {
             Id = Guid.NewGuid().ToString("N")[..8], Drill = plan.Name, About = plan.About, By = actor, Gateway = _name,
             IsPractice = asked.IsPractice, BeganAt = time.GetUtcNow(), Steps = [.. plan.Steps.Select(s => s.ToString()!)],
+            Silos = await hands.SilosAsync(stop),
             Shares = plan.Steps.Any(s => s is ShiftStep) ? hands.Shares() : null,
             Groups = plan.Steps.Any(s => s is FaultStep or GroupsStep or ShiftStep { WithGroups: true })
                 ? await hands.GroupsAsync(stop)
@@ -108,7 +113,7 @@ internal sealed partial class DrillDesk(
             // An attempt whose response was lost may have recorded it.
             await board.ChangeAsync(state => state.Run is { Phase: not DrillPhase.Over } other && other.Id != run.Id
                 ? throw new ConflictException($"the drill {other.Drill} runs already, at {other.Gateway}: wait for it, or abort it.")
-                : state with { Run = run, Scheduled = asked.Due is { } due ? Dealt(state, due) : state.Scheduled }, stop);
+                : state with { Run = run, Asks = [], Scheduled = asked.Due is { } due ? Dealt(state, due) : state.Scheduled }, stop);
         }
         catch (Exception refused)
         {
@@ -140,7 +145,7 @@ internal sealed partial class DrillDesk(
         {
             var state = await board.ChangeAsync(state =>
             {
-                if (state.Run is not { Phase: DrillPhase.Running or DrillPhase.Restoring } run)
+                if (state.Run is not { Phase: not DrillPhase.Over } run)
                     throw new ConflictException("no drill runs.");
                 wasAborted ??= run.AbortedBy is not null;
                 if (run.AbortedBy is null) return state with { Run = run with { AbortedBy = actor } };
@@ -150,6 +155,25 @@ internal sealed partial class DrillDesk(
             act.Done(state.Run, DrillJson.Default.DrillRun);
             _listing.Outdate();
             return state.Run!;
+        }
+        catch (ActiveActiveException refused)
+        {
+            act.Failed(refused.Outcome, refused.Message);
+            throw;
+        }
+    }
+
+    /// <summary>Records that a client takes a request about a fault, or has carried it out.</summary>
+    /// <exception cref="ConflictException">The request is withdrawn, or another client's.</exception>
+    public async Task<FaultAsk> AnswerAsync(FaultAnswer answer, string actor, CancellationToken stop)
+    {
+        using var act = audit.Begin(actor, "drill.fault", answer.Ask, null, null, DrillJson.Default.FaultAsk);
+        try
+        {
+            var asked = (await board.ChangeAsync(state => state.Answering(answer), stop)).Asks.First(ask => ask.Id == answer.Ask);
+            act.Done(asked, DrillJson.Default.FaultAsk);
+            _listing.Outdate();
+            return asked;
         }
         catch (ActiveActiveException refused)
         {
@@ -187,7 +211,9 @@ internal sealed partial class DrillDesk(
         {
             try
             {
-                made.Add(asked.IsPractice ? DrillFaults.AsWritten((FaultStep)step) : await faults.ResolveAsync((FaultStep)step, stop));
+                made.Add(asked.IsPractice || asked.HasClientFaults
+                    ? DrillFaults.AsWritten((FaultStep)step) with { IsByClient = asked.HasClientFaults }
+                    : await faults.ResolveAsync((FaultStep)step, stop));
                 if (!asked.IsPractice) await faults.CheckAsync(made[^1], stop);
             }
             catch (ActiveActiveException error) when (error is InvalidRequestException or ConflictException)
@@ -211,9 +237,11 @@ internal sealed partial class DrillDesk(
         try
         {
             await using var journal = new DrillJournal(board, run, time);
-            await using var load = new DrillLoad(clusters, Gateways(), new PeerHandler(files.Key, settings.Tls.Own), run.Id, time);
-            var report = await new DrillExecution(
-                plan, made, journal, load, hands, faults, traffic, [.. settings.Sites.All.Select(s => s.Value)], time).RunAsync(leaving);
+            await using var load = new DrillLoad(
+                clusters, Gateways(), new PeerHandler(files.Key, settings.Tls.Own, Connecting),
+                new DrillCallers(run.Id, await hands.IsReplicatedAsync(leaving), time), time);
+            var report = await new DrillExecution(plan, made, journal, load, hands, faults, verification, cleanup, traffic, time)
+                .RunAsync(leaving);
             if (report is not null) await FinishAsync(report, journal, leaving);
         }
         catch (Exception error)
@@ -275,4 +303,8 @@ internal sealed partial class DrillDesk(
 /// <param name="IsForced">Whether it starts even if something is already missing.</param>
 /// <param name="Due">The schedule that triggered it, and when it was due; null if unscheduled.</param>
 internal sealed record DrillRequest(
-    JsonElement Drill, SiteId? Site, bool IsPractice, bool IsForced, (string Name, DateTimeOffset At)? Due = null);
+    JsonElement Drill, SiteId? Site, bool IsPractice, bool IsForced, (string Name, DateTimeOffset At)? Due = null)
+{
+    /// <summary>Whether the client that asks begins and ends the faults.</summary>
+    public bool HasClientFaults { get; init; }
+}

@@ -11,6 +11,8 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <summary><c>/admin/drills</c>.</summary>
 internal static class DrillEndpoints
 {
+    private const int LongestFailure = 1000;
+
     /// <summary>A report page may only render itself.</summary>
     private const string PagePolicy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
@@ -20,6 +22,8 @@ internal static class DrillEndpoints
             Results.Json(await desk.ListAsync(aborted), DrillJson.Default.DrillListing));
         admin.MapPost("/drills", BeginAsync);
         admin.MapPost("/drills/check", CheckAsync).WithMetadata(new NeedsRole(OperatorRole.Look));
+        // Whoever may abort a drill may end its faults.
+        admin.MapPost("/drills/faults", AnswerAsync).WithMetadata(new NeedsRole(OperatorRole.Operate));
         admin.MapDelete("/drills", async (bool? putBack, HttpContext context, DrillDesk desk) => Results.Json(
             await desk.AbortAsync(AuditTrail.ActorOf(context), mayGiveUp: putBack != true, context.RequestAborted),
             DrillJson.Default.DrillRun));
@@ -40,6 +44,15 @@ internal static class DrillEndpoints
         return Results.Json(await desk.PreviewAsync(asked, context.RequestAborted), DrillJson.Default.DrillPreview);
     }
 
+    private static async Task<IResult> AnswerAsync(HttpContext context, DrillDesk desk)
+    {
+        var answer = await JsonBody.ReadAsync(context.Request, fields => new FaultAnswer(
+            fields.Key("ask"), fields.Key("client"), Flag(fields, "done"),
+            fields.Has("failure") ? string.Concat(fields.String("failure").Take(LongestFailure)) : null));
+        return Results.Json(
+            await desk.AnswerAsync(answer, AuditTrail.ActorOf(context), context.RequestAborted), DrillJson.Default.FaultAsk);
+    }
+
     private static DrillRequest Read(JsonFields fields, DrillLibrary library, KnownSites sites)
     {
         var drill = fields.Any("drill") switch
@@ -49,15 +62,18 @@ internal static class DrillEndpoints
             _ => throw new InvalidRequestException("drill", "drill must be a drill's name or its definition."),
         };
         SiteId? site = fields.Has("site") ? sites.Read("site", fields.String("site")) : null;
-        return new DrillRequest(drill, site, Flag("practice"), Flag("force"));
-
-        bool Flag(string name) => fields.Any(name) is { } value && value.ValueKind switch
+        return new DrillRequest(drill, site, Flag(fields, "practice"), Flag(fields, "force"))
         {
-            JsonValueKind.True => true,
-            JsonValueKind.False => false,
-            _ => throw new InvalidRequestException(name, $"{name} must be true or false."),
+            HasClientFaults = Flag(fields, "clientFaults"),
         };
     }
+
+    private static bool Flag(JsonFields fields, string name) => fields.Any(name) is { } value && value.ValueKind switch
+    {
+        JsonValueKind.True => true,
+        JsonValueKind.False => false,
+        _ => throw new InvalidRequestException(name, $"{name} must be true or false."),
+    };
 
     private static async Task<IResult> ReportAsync(string id, string? @as, HttpContext context, DrillDesk desk)
     {

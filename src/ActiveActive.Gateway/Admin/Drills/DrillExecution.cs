@@ -1,17 +1,18 @@
 using System.Net.Sockets;
 using ActiveActive.Drills.Reports;
 using ActiveActive.Traffic;
+using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>Runs one drill: load, steps, restore, check, report.</summary>
+/// <summary>Runs one drill: load, steps, restore, check, verification, cleanup, report.</summary>
 internal sealed class DrillExecution(
     DrillPlan plan, IReadOnlyList<DrillFault> faults, DrillJournal journal, DrillLoad load, DrillHands hands, DrillFaults maker,
-    ITrafficControl traffic, IReadOnlyList<string> sites, TimeProvider time)
+    DrillVerification verification, DrillCleanup cleanup, ITrafficControl traffic, TimeProvider time)
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Again = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WarmUp = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Settling = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Whole = TimeSpan.FromMinutes(15);
 
     /// <summary>How long the restore waits for its start to be recorded.</summary>
@@ -68,8 +69,9 @@ internal sealed class DrillExecution(
         Take();
         await Task.WhenAll(_timers);
         if (!isPutBack) return null;
-        return await JudgeAsync(
-            Begin(isAborted ? DrillOutcome.Aborted : _failure.Length > 0 ? DrillOutcome.Failed : DrillOutcome.Passed), leaving);
+        var report = Begin(isAborted ? DrillOutcome.Aborted : _failure.Length > 0 ? DrillOutcome.Failed : DrillOutcome.Passed);
+        return await new DrillEnding(report, journal, load, verification, cleanup, time)
+            .RunAsync(run => DrillJudge.Judge(run, plan.Objectives, _noticed, _whole), leaving);
     }
 
     private async Task DoAsync(DrillStep step, CancellationToken stop)
@@ -152,21 +154,26 @@ internal sealed class DrillExecution(
         await Task.Delay(TimeSpan.FromSeconds(fault.Seconds), time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended.IsCancellationRequested) return;
         // Still listed, so that a restore ends the wait for it.
-        await EndAsync(fault, ended);
+        while (!await EndAsync(fault, ended) && !ended.IsCancellationRequested)
+            await Task.Delay(Again, time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_active) _active.RemoveAll(a => a.Ended.Token == ended);
     }
 
-    private async Task EndAsync(DrillFault fault, CancellationToken stop)
+    private async Task<bool> EndAsync(DrillFault fault, CancellationToken stop)
     {
         try
         {
             await maker.EndAsync(fault, stop);
             Ended(fault);
+            return true;
         }
         catch (Exception error)
             when (error is ActiveActiveException or OperationCanceledException or HttpRequestException or SocketException)
         {
-            journal.Note(DrillEventKind.Trouble, $"{fault.Kind} {fault.Target} could not be ended yet: {error.Message}");
+            // A restore that has taken the fault over goes on with it.
+            if (!stop.IsCancellationRequested)
+                journal.Note(DrillEventKind.Trouble, $"{fault.Kind} {fault.Target} could not be ended yet: {error.Message}");
+            return false;
         }
     }
 
@@ -221,58 +228,12 @@ internal sealed class DrillExecution(
         catch (Exception error) when (error is OperationCanceledException or ConflictException)
         {
             if (!journal.GivenUp.IsCancellationRequested) return false;
-            Fail($"{journal.Run.GivenUpBy ?? "somebody"} left things as they are");
+            var left = $"{journal.Run.GivenUpBy ?? "somebody"} left things as they are{journal.Run.Unended()}";
+            journal.Note(DrillEventKind.Trouble, left);
+            _failure = _failure.Length > 0 ? $"{_failure}; {left}" : left;
         }
 
         return !journal.TakenOver.IsCancellationRequested && !leaving.IsCancellationRequested;
-    }
-
-    /// <returns>Null when another gateway has taken over meanwhile, or this one stops.</returns>
-    private async Task<DrillReport?> JudgeAsync(DrillReport report, CancellationToken leaving)
-    {
-        try
-        {
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(journal.TakenOver, leaving);
-            try
-            {
-                await journal.SaveAsync(run => run with { Phase = DrillPhase.Checking }, stop.Token);
-            }
-            catch (ArbiterUnreachableException)
-            {
-                // A later heartbeat records it.
-            }
-
-            var run = await load.EndAsync(sites, Settling, stop.Token);
-            if (load.WithoutTransfers is { } why) journal.Note(DrillEventKind.Seen, $"transactions were not checked: {why}");
-            var (figures, verdicts) = DrillJudge.Judge(run, plan.Objectives, _noticed, _whole);
-            var (seconds, calls) = DrillJudge.CallsOverTime(run);
-            if (figures.FirstOrDefault(f => !f.IsMet) is { } missed) Fail($"{missed.Name}: {missed.Value} {missed.Unit}".TrimEnd());
-            if (verdicts.FirstOrDefault(v => v.Violations > 0) is { } broken) Fail($"{broken.Promise}: {broken.First[0]}");
-            return report with
-            {
-                Outcome = report.Outcome == DrillOutcome.Passed && _failure.Length > 0 ? DrillOutcome.Failed : report.Outcome,
-                Why = _failure,
-                Figures = figures,
-                Verdicts = verdicts,
-                Calls = calls,
-                SliceSeconds = seconds,
-                Events = journal.Events,
-                EndedAt = time.GetUtcNow(),
-            };
-        }
-        catch (Exception error)
-            when (error is ActiveActiveException or OperationCanceledException or HttpRequestException or SocketException)
-        {
-            if (journal.TakenOver.IsCancellationRequested || leaving.IsCancellationRequested) return null;
-            Fail($"the data could not be checked: {error.Message}");
-            return report with
-            {
-                Outcome = report.Outcome == DrillOutcome.Aborted ? DrillOutcome.Aborted : DrillOutcome.Failed,
-                Why = _failure,
-                Events = journal.Events,
-                EndedAt = time.GetUtcNow()
-            };
-        }
     }
 
     private DrillReport Begin(DrillOutcome outcome)
@@ -294,7 +255,7 @@ internal sealed class DrillExecution(
         {
             // A process that just died may still appear alive.
             var at = time.GetTimestamp();
-            if (await hands.MissingAsync(stop) is { } missing)
+            if ((StillKilled() ?? await hands.MissingAsync(journal.Run.Silos, stop)) is { } missing)
             {
                 first = null;
                 return missing;
@@ -306,6 +267,13 @@ internal sealed class DrillExecution(
         }, stop);
         if (_lastEnd is { } ended) _whole ??= time.GetElapsedTime(ended, Math.Max(first!.Value, ended));
         journal.Note(DrillEventKind.Seen, "nothing is missing");
+    }
+
+    /// <summary>Without a supervisor nobody may see that a process is gone, such as a member of the arbiter.</summary>
+    private string? StillKilled()
+    {
+        lock (_active)
+            return _active.Where(a => a.Fault.Kind == FaultKinds.Kill).Select(a => $"kill {a.Fault.Target} is not over").FirstOrDefault();
     }
 
     private async Task UntilAsync(string what, TimeSpan within, Func<Task<string?>> missing, CancellationToken stop)

@@ -1,21 +1,17 @@
-using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using ActiveActive.Drills.Nemesis;
 using ActiveActive.Gateway.Admin.World;
 using ActiveActive.World;
 
 namespace ActiveActive.Gateway.Admin.Drills;
 
-/// <summary>Injects drill faults through the local world or an operator's program (<see cref="DrillOptions.FaultCommand"/>).</summary>
-internal sealed class DrillFaults(DrillSettings settings, WorldReader world, TimeProvider time, ControlClient? control = null)
+/// <summary>
+/// Injects drill faults through the local world, or an operator's program: here (<see cref="DrillOptions.FaultCommand"/>) or at a client.
+/// </summary>
+internal sealed class DrillFaults(
+    DrillSettings settings, WorldReader world, TimeProvider time, ControlClient? control = null, ClientFaults? clients = null)
 {
-    private const int MostWords = 500;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
-
     /// <summary>Default duration of a fault.</summary>
     private static readonly TimeSpan Usual = TimeSpan.FromSeconds(30);
 
@@ -28,34 +24,34 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
     public async Task<DrillFault> ResolveAsync(FaultStep step, CancellationToken stop)
     {
         var fault = AsWritten(step);
-        return settings.FaultCommand is null ? fault with { Target = Resolve(step.Target, await world.ReadAsync(stop)) } : fault;
+        return settings.FaultCommand is null && control is not null
+            ? fault with { Target = Resolve(step.Target, await world.ReadAsync(stop)) } : fault;
     }
 
     /// <summary>Whether it is over at once: the local world restarts what was killed.</summary>
-    public bool IsInstant(DrillFault fault) => settings.FaultCommand is null && !fault.Target.StartsWith("site:", StringComparison.Ordinal)
+    public bool IsInstant(DrillFault fault) => IsLocal(fault) && !fault.Target.StartsWith("site:", StringComparison.Ordinal)
         && fault.Kind is FaultKinds.Kill or FaultKinds.Erase or DrillFaultKinds.Stop;
 
     /// <summary>Throws if the local world would reject the fault. An operator's program is not asked in advance.</summary>
     /// <exception cref="ConflictException">It would.</exception>
     public async Task CheckAsync(DrillFault fault, CancellationToken stop)
     {
-        if (settings.FaultCommand is null) await SendAsync(HttpMethod.Post, "faults/check", Request(fault), stop);
+        if (IsLocal(fault)) await SendAsync(HttpMethod.Post, "faults/check", Request(fault), stop);
     }
 
     /// <summary>Begins a fault.</summary>
     /// <exception cref="ActiveActiveException">It may not have begun.</exception>
-    public Task BeginAsync(DrillFault fault, CancellationToken stop) => settings.FaultCommand is { } program
-        ? RunAsync(program, "begin", fault, stop)
-        : SendAsync(HttpMethod.Post, "faults", Request(fault), stop);
+    public Task BeginAsync(DrillFault fault, CancellationToken stop) =>
+        IsLocal(fault) ? SendAsync(HttpMethod.Post, "faults", Request(fault), stop) : RunAsync(FaultProgram.Begin, fault, stop);
 
     /// <summary>Ends a fault; a no-op if it is over or never began.</summary>
     /// <exception cref="ActiveActiveException">It may persist.</exception>
     public async Task EndAsync(DrillFault fault, CancellationToken stop)
     {
-        if (settings.FaultCommand is { } program)
+        if (!IsLocal(fault))
         {
             // A fault that no drill could have started needs no ending, and must not block the rest of the restore.
-            if (FaultWords.Are(fault)) await RunAsync(program, "end", fault, stop);
+            if (FaultWords.Are(fault.Kind, fault.Target, fault.Seconds)) await RunAsync(FaultProgram.End, fault, stop);
             return;
         }
 
@@ -93,7 +89,8 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
     {
         if (control is null)
             throw new ConflictException(
-                "faults cannot be injected here: set Drills:FaultCommand to a program that injects them, or run the drill as practice.");
+                "faults cannot be injected here: name a program that injects them, with --fault-command or the gateways' "
+                + "Drills:FaultCommand, or run the drill as practice.");
         var answer = await control.SendAsync(method, path, body, stop);
         return answer.IsSuccess ? answer : throw new ConflictException($"the local world refused: {Detail(answer)}");
     }
@@ -111,95 +108,9 @@ internal sealed class DrillFaults(DrillSettings settings, WorldReader world, Tim
         }
     }
 
-    private async Task RunAsync(string program, string what, DrillFault fault, CancellationToken stop)
-    {
-        stop.ThrowIfCancellationRequested();
-        if (!FaultWords.Are(fault))
-            throw new ConflictException(
-                "the record of the drill names a fault that no drill can have: somebody else wrote it. Nothing was started.");
-        using var deadline = new CancellationTokenSource(Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stop);
-        string[] arguments = [what, fault.Kind, fault.Target, fault.Seconds.ToString("0.###", CultureInfo.InvariantCulture)];
-        try
-        {
-            using var process = Process.Start(new ProcessStartInfo(program, arguments)
-            {
-                RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true, UseShellExecute = false,
-            })!;
-            process.StandardInput.Close();
-            try
-            {
-                var said = new StringBuilder();
-                // Read both streams, or a verbose program would block on its output.
-                var listening = Task.WhenAll(
-                    ListenAsync(process.StandardError, said, either.Token), ListenAsync(process.StandardOutput, said, either.Token));
-                await process.WaitForExitAsync(either.Token);
-                // Child processes it left behind may keep them open.
-                await Task.WhenAny(listening, Task.Delay(LastWords, time, either.Token));
-                if (process.ExitCode != 0)
-                    throw new ConflictException(
-                        $"'{program} {string.Join(' ', arguments)}' ended with exit code {process.ExitCode}: {Text(said)}");
-            }
-            catch (OperationCanceledException)
-            {
-                try
-                {
-                    process.Kill(entireProcessTree: true);
-                }
-                catch (Exception error)
-                    when (error is AggregateException or InvalidOperationException or System.ComponentModel.Win32Exception)
-                {
-                    // It belongs to somebody else, or has just ended.
-                }
+    private bool IsLocal(DrillFault fault) => settings.FaultCommand is null && !fault.IsByClient;
 
-                throw;
-            }
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            throw new OutcomeUnknownException(
-                $"'{program} {string.Join(' ', arguments)}' has not ended within {Patience.TotalSeconds:0} s.");
-        }
-        catch (System.ComponentModel.Win32Exception error)
-        {
-            throw new ConflictException($"'{program}' cannot be started: {error.Message}.");
-        }
-    }
-
-    private static string Text(StringBuilder said)
-    {
-        lock (said) return said.ToString().TrimEnd();
-    }
-
-    private static async Task ListenAsync(StreamReader reader, StringBuilder said, CancellationToken stop)
-    {
-        try
-        {
-            while (await reader.ReadLineAsync(stop) is { } line)
-                lock (said)
-                    if (said.Length + line.Length < MostWords) said.Append(line).Append(' ');
-        }
-        catch (Exception error) when (error is OperationCanceledException or IOException or ObjectDisposedException)
-        {
-            // Nobody waits for the rest.
-        }
-    }
-}
-
-/// <summary>
-/// What an operator's program may be passed: no option, and nothing that a shell would interpret. Checked when a drill is read, and again
-/// when its record comes back from the arbiter. Pure.
-/// </summary>
-internal static partial class FaultWords
-{
-    /// <summary>A word such as kill, pause or cut.</summary>
-    [GeneratedRegex("^[a-z][a-z-]{0,39}\\z", RegexOptions.CultureInvariant)]
-    public static partial Regex Kind { get; }
-
-    /// <summary>Name of a process, or a part of the installation; a link may have a direction.</summary>
-    [GeneratedRegex("^([A-Za-z0-9_][A-Za-z0-9._:/@=,+-]{0,199}|link:[a-z0-9-]+>[a-z0-9-]+)\\z", RegexOptions.CultureInvariant)]
-    public static partial Regex Target { get; }
-
-    /// <summary>Whether a fault is one that a drill may have.</summary>
-    public static bool Are(DrillFault fault) => Kind.IsMatch(fault.Kind) && Target.IsMatch(fault.Target);
+    private Task RunAsync(string verb, DrillFault fault, CancellationToken stop) => fault.IsByClient
+        ? clients!.AskAsync(verb, fault, stop)
+        : new FaultProgram(settings.FaultCommand!, time).RunAsync(verb, fault.Kind, fault.Target, fault.Seconds, stop);
 }

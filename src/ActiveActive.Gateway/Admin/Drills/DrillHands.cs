@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
@@ -14,23 +15,38 @@ internal sealed class DrillHands(
     WorldReader world, KnownSites sites, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Listing = TimeSpan.FromSeconds(5);
 
     /// <summary>Longer than a hand-over may take.</summary>
     private static readonly TimeSpan HandOver = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan GroupsWithin = TimeSpan.FromMinutes(10);
 
     /// <summary>What the installation lacks; null when nothing.</summary>
-    public async Task<string?> MissingAsync(CancellationToken stop)
+    /// <param name="silos">How many silos each site must have; null for any number.</param>
+    /// <param name="stop">Cancels it.</param>
+    public async Task<string?> MissingAsync(IReadOnlyDictionary<string, int>? silos, CancellationToken stop)
     {
         try
         {
-            return MissingParts.First(await world.ReadAsync(stop), await replication.ReadAsync(stop), await ownership.ReadAsync(stop));
+            var seen = await world.ReadAsync(stop);
+            return MissingParts.First(seen, await replication.ReadAsync(stop), await ownership.ReadAsync(stop))
+                ?? (silos is null ? null : MissingParts.FewerSilos(seen, silos));
         }
         catch (ActiveActiveException error)
         {
             return error.Message;
         }
     }
+
+    /// <summary>How many silos each site has. A cluster that is slow to answer lists none, so it is asked again.</summary>
+    public async Task<IReadOnlyDictionary<string, int>> SilosAsync(CancellationToken stop) =>
+        await new Polling(time, Listing, Pause)
+            .UntilAsync(async () => MissingParts.Silos(await world.ReadAsync(stop)), silos => !silos.ContainsValue(0), stop);
+
+    /// <summary>False if the sites say that they have no replicated state.</summary>
+    public async Task<bool> IsReplicatedAsync(CancellationToken stop) =>
+        !(await new Polling(time, Listing, Pause).UntilAsync(
+            () => replication.ReadAsync(stop), said => said.IsOff || said.Sites.Any(site => site.Report is not null), stop)).IsOff;
 
     /// <summary>The share that shifts give to each site.</summary>
     public IReadOnlyDictionary<string, int> Shares() =>

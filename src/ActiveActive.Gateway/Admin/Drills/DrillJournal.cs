@@ -22,6 +22,7 @@ internal sealed class DrillJournal : IAsyncDisposable
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly CancellationTokenSource _ended = new();
     private readonly CancellationTokenSource _aborted = new();
+    private readonly CancellationTokenSource _unwanted = new();
     private readonly CancellationTokenSource _takenOver = new();
     private readonly CancellationTokenSource _givenUp = new();
     private readonly CancellationTokenSource _unheard;
@@ -46,6 +47,9 @@ internal sealed class DrillJournal : IAsyncDisposable
 
     /// <summary>Cancelled when the drill must end and be rolled back: <see cref="Why"/> says why.</summary>
     public CancellationToken Aborted => _aborted.Token;
+
+    /// <summary>Cancelled when an operator has aborted it, and so does not want to wait for a verification.</summary>
+    public CancellationToken Unwanted => _unwanted.Token;
 
     /// <summary>Cancelled when another gateway takes over the restore: this one changes nothing more.</summary>
     public CancellationToken TakenOver => _takenOver.Token;
@@ -104,6 +108,7 @@ internal sealed class DrillJournal : IAsyncDisposable
                     : throw new ConflictException("another gateway puts everything back, because this one was not heard"), stop);
             if (Longest - _time.GetElapsedTime(sent) is { Ticks: > 0 } left) _unheard.CancelAfter(left);
             if (kept.Run!.AbortedBy is { } who) Abort($"{who} ended it");
+            if (kept.Run.AbortedBy is not null) await _unwanted.CancelAsync();
             if (kept.Run.GivenUpBy is not null) await _givenUp.CancelAsync();
         }
         catch (ConflictException lost)

@@ -11,16 +11,10 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <summary>Callers that load every gateway during a drill, using the drill's own state, and record the responses.</summary>
 internal sealed class DrillLoad : IAsyncDisposable
 {
-    private const int Registers = 6;
-    private const int Sets = 4;
-    private const int Counters = 2;
     private const int PairsOfAGateway = 2;
     private const int ReadsAtOnce = 8;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    /// <summary>How long callers run at full speed: their responses are kept in memory.</summary>
-    private static readonly TimeSpan Busy = TimeSpan.FromMinutes(10);
 
     /// <summary>How long a caller tries its first transaction: well within the time a drill waits for its callers.</summary>
     private static readonly TimeSpan Opening = TimeSpan.FromSeconds(20);
@@ -43,15 +37,20 @@ internal sealed class DrillLoad : IAsyncDisposable
     /// <param name="clusters">Used at the end to read each site's state, bypassing traffic rules.</param>
     /// <param name="gateways">Admin listeners of the gateways.</param>
     /// <param name="peers">Reaches them; disposed with this.</param>
-    /// <param name="id">Names the state.</param>
+    /// <param name="callers">What is run.</param>
     /// <param name="time">The clock.</param>
-    public DrillLoad(IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, PeerHandler peers, string id, TimeProvider time)
+    public DrillLoad(
+        IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, PeerHandler peers, DrillCallers callers, TimeProvider time)
     {
-        (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, id, time, time.GetTimestamp());
-        _load = new Workload($"drill-{id}-", Registers, Sets, Counters, Busy, time);
-        (_http, _bank) = (new HttpClient(peers), new RegisterBank($"drill-{id}-m"));
-        _events = new($"drill-{id}-e", time);
+        (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, callers.Id, time, time.GetTimestamp());
+        _load = callers.Load;
+        _bank = callers.Bank;
+        _events = callers.Events;
+        _http = new HttpClient(peers);
     }
+
+    /// <summary>Whether the installation has replicated state.</summary>
+    public bool IsReplicated => _load.IsReplicated;
 
     /// <summary>Why no transfers were made, for instance because silos are of an earlier release; null when they were.</summary>
     public string? WithoutTransfers => ServedTransactions().Length > 0 ? null
@@ -93,7 +92,7 @@ internal sealed class DrillLoad : IAsyncDisposable
             var own = $"{gateway.Site}/{gateway.Name}/";
             if (!strong.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
                 return $"strong writes through {gateway.Name} are not acknowledged";
-            if (!replicated.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
+            if (IsReplicated && !replicated.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
                 return $"replicated writes through {gateway.Name} are not acknowledged";
         }
 
@@ -183,7 +182,7 @@ internal sealed class DrillLoad : IAsyncDisposable
             .Select(g => g.First)];
 
     private Attempts AttemptsAt(DrillGateway gateway) =>
-        new(CallerAt(gateway), new Pace(new Random(HashCode.Combine(_id, gateway.Name)), _time, Busy), _time);
+        new(CallerAt(gateway), new Pace(new Random(HashCode.Combine(_id, gateway.Name)), _time, DrillCallers.Busy), _time);
 
     /// <summary>A caller routed as by DNS: to one gateway, and elsewhere if that one is down.</summary>
     private TestCaller CallerAt(DrillGateway gateway) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActiveActive.Drills.Nemesis;
 using ActiveActive.Drills.Reports;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Gateway.Requests;
@@ -17,8 +18,6 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
     private const int LongestName = 60;
     private const int LongestText = 500;
 
-    /// <summary>The local world's limit.</summary>
-    private static readonly TimeSpan LongestFault = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LongestStep = TimeSpan.FromHours(4);
 
     private static readonly string[] Kinds = ["wait", "fault", "shift", "groups", "restore", "until"];
@@ -111,7 +110,7 @@ internal sealed class DrillReader(SiteId site, KnownSites sites)
         var delay = Time(fields, "delay", TimeSpan.Zero, TimeSpan.FromSeconds(10));
         if (delay is null == (kind == ActiveActive.World.FaultKinds.Delay))
             throw new InvalidRequestException("delay", "delay is required for a fault of kind delay, and allowed for no other.");
-        return new FaultStep(kind, target, Time(fields, "for", TimeSpan.FromMilliseconds(100), LongestFault), delay);
+        return new FaultStep(kind, target, Time(fields, "for", TimeSpan.FromMilliseconds(100), FaultWords.Longest), delay);
     }
 
     private static int[] ReadShares(JsonElement? value)

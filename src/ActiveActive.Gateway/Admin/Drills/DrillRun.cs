@@ -12,6 +12,9 @@ internal sealed record DrillState
 
     /// <summary>When scheduled drills were last due and dealt with, by name.</summary>
     public IReadOnlyDictionary<string, DateTimeOffset> Scheduled { get; set; } = new Dictionary<string, DateTimeOffset>();
+
+    /// <summary>What clients were asked to do about the faults of <see cref="Run"/>.</summary>
+    public IReadOnlyList<FaultAsk> Asks { get; set; } = [];
 }
 
 /// <summary>A drill in progress: all that another gateway needs to restore the world if the one running it dies.</summary>
@@ -65,11 +68,18 @@ internal sealed record DrillRun
     /// <summary>The groups of strong state that each site owned before; null when the drill may have moved none.</summary>
     public IReadOnlyDictionary<string, int[]>? Groups { get; set; }
 
+    /// <summary>How many silos each site had before; null if a gateway of an earlier release began the drill.</summary>
+    public IReadOnlyDictionary<string, int>? Silos { get; set; }
+
     /// <summary>The latest events.</summary>
     public IReadOnlyList<DrillEvent> Events { get; set; } = [];
 
     /// <summary>Its outcome; null until it is over.</summary>
     public DrillOutcome? Outcome { get; set; }
+
+    /// <summary>The end of a sentence about a restore that was given up: what somebody else has to end.</summary>
+    public string Unended() => Faults.Count == 0 ? ""
+        : $"; see that these faults are over: {string.Join(", ", Faults.Select(f => $"{f.Kind} {f.Target}").Distinct())}";
 }
 
 /// <summary>A drill's phase.</summary>
@@ -93,7 +103,11 @@ internal enum DrillPhase
 /// <param name="Target">To what.</param>
 /// <param name="Seconds">How long it lasts.</param>
 /// <param name="DelayMilliseconds">For a delay: by how much.</param>
-internal sealed record DrillFault(string Kind, string Target, double Seconds, double? DelayMilliseconds);
+internal sealed record DrillFault(string Kind, string Target, double Seconds, double? DelayMilliseconds)
+{
+    /// <summary>Whether an operator's client begins and ends it.</summary>
+    public bool IsByClient { get; init; }
+}
 
 /// <summary>Body of <c>GET /admin/drills</c>.</summary>
 /// <param name="Run">The drill that runs, or ran last.</param>
@@ -103,7 +117,11 @@ internal sealed record DrillFault(string Kind, string Target, double Seconds, do
 /// <param name="Unknown">Why the drill state is unknown, so that none can start; null if it is known.</param>
 internal sealed record DrillListing(
     DrillRun? Run, IReadOnlyList<ListedDrill> Drills, IReadOnlyList<DrillReport> Reports, IReadOnlyList<string> Problems,
-    string? Unknown = null);
+    string? Unknown = null)
+{
+    /// <summary>What clients were asked to do about the faults of <see cref="Run"/>.</summary>
+    public IReadOnlyList<FaultAsk> Asks { get; init; } = [];
+}
 
 /// <summary>A drill available by name.</summary>
 /// <param name="Name">Its name.</param>
@@ -125,5 +143,6 @@ internal sealed record DrillPreview(string Drill, IReadOnlyList<string> Steps, I
 [JsonSerializable(typeof(DrillReport))]
 [JsonSerializable(typeof(DrillListing))]
 [JsonSerializable(typeof(DrillPreview))]
+[JsonSerializable(typeof(FaultAsk))]
 [JsonSerializable(typeof(List<DrillReport>))]
 internal sealed partial class DrillJson : JsonSerializerContext;

@@ -7,8 +7,8 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <summary>Begins drills that are due, and restores the installation after a drill whose gateway was lost.</summary>
 /// <remarks>It logs under the desk's category, so that one filter shows everything about drills.</remarks>
 internal sealed partial class DrillWatch(
-    DrillDesk desk, DrillBoard board, DrillLibrary library, DrillHands hands, GatewaySettings settings, PolicyExchange exchange,
-    TimeProvider time, ILogger<DrillDesk> logger) : BackgroundService
+    DrillDesk desk, DrillBoard board, DrillLibrary library, DrillHands hands, DrillCleanup cleanup, GatewaySettings settings,
+    PolicyExchange exchange, TimeProvider time, ILogger<DrillDesk> logger) : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -70,11 +70,13 @@ internal sealed partial class DrillWatch(
                 DrillEventKind.Trouble, $"{run.Gateway}, which ran the drill, is gone at step {run.Step}; {_name} puts everything back");
             // By the check phase it was already restored or given up, and somebody may have moved things since.
             var left = run.Phase == DrillPhase.Checking ? null : await TakeBackAsync(state.Run!, journal, stop);
+            var own = await cleanup.RemoveAsync(journal, stop);
             await desk.FinishAsync(new DrillReport
             {
                 Id = run.Id, Drill = run.Drill, About = run.About, By = run.By, Gateway = _name, IsPractice = run.IsPractice,
                 BeganAt = run.BeganAt, EndedAt = time.GetUtcNow(), Outcome = DrillOutcome.Aborted,
-                Events = [.. run.Events, .. journal.Events],
+                Events = [.. run.Events, .. journal.Events], Left = own,
+                Verdicts = [DataVerdicts.NotVerified(DataVerdicts.All, "the drill's gateway was lost; run 'client verify'")],
                 Why = $"{run.Gateway}, which ran it, was lost; "
                     + $"{_name} put {(left is null ? "everything back" : $"back what it could: {left}")}. "
                     + "What it had recorded was lost with it.",
@@ -98,7 +100,7 @@ internal sealed partial class DrillWatch(
                 run, fault => journal.Note(DrillEventKind.Fault, $"{fault.Kind} {fault.Target} is over"),
                 trouble => journal.Note(DrillEventKind.Seen, trouble), stop.Token);
             var began = time.GetTimestamp();
-            while (await hands.MissingAsync(stop.Token) is { } missing)
+            while (await hands.MissingAsync(run.Silos, stop.Token) is { } missing)
             {
                 if (time.GetElapsedTime(began) > Recovering) return left ?? missing;
                 await Task.Delay(Look, time, stop.Token);
@@ -108,7 +110,7 @@ internal sealed partial class DrillWatch(
         }
         catch (OperationCanceledException) when (journal.GivenUp.IsCancellationRequested)
         {
-            return "somebody left things as they are";
+            return $"somebody left things as they are{run.Unended()}";
         }
     }
 

@@ -36,12 +36,16 @@ internal static class CopiesEndpoints
         }
     }
 
-    private static async Task<Func<Task<ComparedStep>>> PrepareAsync(HttpContext context, OwnershipSites sites, bool repairs, SiteId keep)
+    private static Task<Func<Task<ComparedStep>>> PrepareAsync(HttpContext context, OwnershipSites sites, bool repairs, SiteId keep) =>
+        PrepareAsync(sites, NumberIn(context, "group"), NumberIn(context, "after"), repairs, keep, context.RequestAborted);
+
+    /// <summary>Finds a group's holder, and returns the call that takes a step there.</summary>
+    public static async Task<Func<Task<ComparedStep>>> PrepareAsync(
+        OwnershipSites sites, long group, long after, bool repairs, SiteId keep, CancellationToken stop)
     {
-        var (group, after) = (NumberIn(context, "group"), NumberIn(context, "after"));
-        var (records, _) = await sites.RecordsAsync(context.RequestAborted);
+        var (records, _) = await sites.RecordsAsync(stop);
         if (records.Count == 0)
-            return (await sites.SnapshotsAsync(context.RequestAborted)).Any(told => told.Groups.Count == 0 && told.Age < TimeSpan.MaxValue)
+            return (await sites.SnapshotsAsync(stop)).Any(told => told.Groups.Count == 0 && told.Age < TimeSpan.MaxValue)
                 ? () => Task.FromResult(new ComparedStep { Skipped = "the arbiter has no groups: 'operator create' makes them" })
                 : throw new OwnerUnreachableException("no silo that answers has heard from the arbiter.");
         var record = records.FirstOrDefault(one => one.Group.Value == group)
