@@ -29,6 +29,12 @@ class Mutant(NamedTuple):
 MUTANTS = [
     Mutant("G11-keeps-a-lost-sites-writes-to-itself", "Write_ThatReachedOneSurvivor", f"{REPLICATED}/AntiEntropy/AntiEntropyAgent.cs",
            "round > care.Round", "!MUTANT && CODE"),
+    Mutant("G3-redis-hub-reads-past-a-hole", "Stream_WithAHole", "src/ActiveActive.Redis/Hub/RedisHubReader.cs",
+           "!StreamOffsets.Continues(buffer.Next, link)", "!MUTANT && CODE"),
+    Mutant("G3-redis-hub-ignores-tags", "Server_GoesBackToAnOlderCopy", "src/ActiveActive.Redis/Core/StreamOffsets.cs",
+           "entry.Previous + 1 == position", "(MUTANT ? NumberAt(entry.Offset) == NumberAt(position) : CODE)"),
+    Mutant("G3-forgets-a-hub-lost-in-its-absence", "ReplicatedState_HubLosesEventsWhile", f"{REPLICATED}/Receiving/AppliedProgress.cs",
+           "await HubFailurePolicy.AskForStateAsync", "if (!MUTANT) CODE"),
     Mutant("G2-compares-without-retired-lives", "RetiredLife_ThatOneSitesGrain", f"{REPLICATED}/AntiEntropy/AntiEntropyAgent.cs",
            "else if (repair.Comparison.Differences > 0)", "else if (!MUTANT && repair.Comparison.Differences > 0)"),
     Mutant("S15-imports-again-for-a-new-site", "SharedState_WasImportedBeforeASiteCame", f"{REPLICATED}/Facet/ReplicatedClassState.cs",
