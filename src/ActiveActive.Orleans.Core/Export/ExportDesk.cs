@@ -35,11 +35,12 @@ internal sealed class ExportDesk(
     /// <summary>Has every silo of the site read the pause, and deactivate the application's grains during one.</summary>
     public async Task<SiteSweep> SweepAsync()
     {
-        var members = silos.GetApproximateSiloStatuses().Where(silo => silo.Value != SiloStatus.Dead).ToArray();
+        // One that is joining has no grains yet, and may have died at it long ago.
+        var members = silos.GetApproximateSiloStatuses().Where(silo => silo.Value is not (SiloStatus.Dead or SiloStatus.Joining)).ToArray();
         var all = await Task.WhenAll(
             members.Where(silo => silo.Value == SiloStatus.Active).Select(silo => pauses.At(silo.Key).SweepAsync()));
         var active = all.Sum(silo => (long)silo.Active);
-        var waitsFor = members.Any(silo => silo.Value != SiloStatus.Active) ? $"a silo of site {link.Site} is starting or stopping"
+        var waitsFor = members.Any(silo => silo.Value != SiloStatus.Active) ? $"a silo of site {link.Site} is stopping"
             : active == 0 && runtime.Engine.Export.IsOn ? await replicated.FindUnsettledAsync() : null;
         return new(
             [.. all.Select(silo => silo.Pause.Revision).Distinct()], active, all.Sum(silo => silo.Begun),

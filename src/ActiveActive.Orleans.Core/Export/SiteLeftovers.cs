@@ -14,7 +14,7 @@ internal sealed class SiteLeftovers(
     public async Task<string?> NameAsync(ExportStep step)
     {
         if (step.UsesProviders) return null;
-        foreach (var grain in shared.Classes) NameClass(step, grain);
+        foreach (var grain in shared.Classes) await NameClassAsync(step, grain);
         await NameOutboxAsync(step);
         await foreach (var (record, _) in stored.ListSiteStoreAsync("", "").WithCancellation(step.Stopping))
             if (GrainId.TryParse(record, null, out var grain) && !routes.IsOurs(grain.Type))
@@ -24,15 +24,27 @@ internal sealed class SiteLeftovers(
         return null;
     }
 
-    private void NameClass(ExportStep step, Type grain)
+    private async Task NameClassAsync(ExportStep step, Type grain)
     {
+        var type = types.GetGrainType(grain);
         if (services.GetService<ReplicationRuntime>() is null && StrongGrainClass.HasReplicatedState(grain))
-            step.Leave($"{types.GetGrainType(grain)}, replicated states", grain.Name, "this silo runs without replicated state");
+            step.Leave($"{type}, replicated states", grain.Name, "this silo runs without replicated state");
         foreach (var state in DeclaredState.Of(grain).Except(providers.SharedOf(grain)))
-            if (SiteProviders.SerializerOf(providers.Named(state.Provider)) is StateSerializer)
-                step.Leave(
-                    $"{types.GetGrainType(grain)}, '{state.Name}'", grain.Name,
-                    $"it is not shared, and plain Orleans cannot read what the Redis provider '{state.Provider}' has written here");
+        {
+            if (providers.Named(state.Provider) is not { } storage || SiteProviders.SerializerOf(storage) is not StateSerializer) continue;
+            var subject = $"{type}, '{state.Name}'";
+            var reason = $"it is not shared, and plain Orleans cannot read what the Redis provider '{state.Provider}' has written here";
+            try
+            {
+                if (grain.ContainsGenericParameters) throw StoredKeys.Silent(grain.Name);
+                await foreach (var key in stored.ListAsync(storage, new(state.Provider, type, new(grain), state.Name), step.Stopping))
+                    step.Leave(subject, $"{type}/{key.Key}", reason);
+            }
+            catch (InvalidRequestException)
+            {
+                step.Leave(subject, grain.Name, reason); // its grains cannot be listed, so there may be some
+            }
+        }
     }
 
     private async Task NameOutboxAsync(ExportStep step)

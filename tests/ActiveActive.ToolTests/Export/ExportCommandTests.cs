@@ -1,5 +1,6 @@
 using ActiveActive.Tests.Merging;
 using ActiveActive.Tests.Silo;
+using Npgsql;
 using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Export;
@@ -24,5 +25,27 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         application.Options.Stores["a"] = redis.ConnectionString();
 
         await application.RequireRoundTripAsync();
+    }
+
+    /// <summary>In a site, such a provider writes a format that plain Orleans cannot read.</summary>
+    [Fact]
+    public async Task Export_FromPostgreSqlToOrleansRedisProvider_GivesPlainOrleansEverything()
+    {
+        var (store, server) = (await postgres.NewDatabaseAsync(), $"{redis.ConnectionString()},defaultDatabase=1");
+        await RunAsync(store, "ALTER SYSTEM SET fsync = on");
+        await RunAsync(store, "SELECT pg_reload_conf()");
+        await Until.AnswerAsync("the server to flush", () => RunAsync(store, "SHOW fsync"), value => value is "on");
+        await using var application = new MovingOut((silo, name) =>
+            silo.AddRedisGrainStorage(name, options => options.ConfigurationOptions = ConfigurationOptions.Parse(server)));
+        application.Options.Stores["a"] = store;
+
+        await application.RequireRoundTripAsync();
+    }
+
+    private static async Task<object?> RunAsync(string database, string statement)
+    {
+        await using var source = NpgsqlDataSource.Create(database);
+        await using var command = source.CreateCommand(statement);
+        return await command.ExecuteScalarAsync();
     }
 }

@@ -20,8 +20,10 @@ public sealed class PrivatePostgreSql : IAsyncLifetime
         if (Environment.IsPrivilegedProcess) await RunAsync("chown", "-R", "nobody", _folder);
         await RunServerToolAsync(
             "initdb", "--pgdata", Data, "--auth=trust", "--username=orleans", "--no-sync", "--locale=C", "--encoding=UTF8");
+        // Not on the command line, so that a test can turn it on.
+        await File.AppendAllTextAsync(Path.Combine(Data, "postgresql.conf"), "fsync = off\n");
         await RunServerToolAsync("pg_ctl", "--pgdata", Data, "-w", "-l", Path.Combine(_folder, "log"), "-o",
-            $"-p {_port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' -c fsync=off", "start");
+            $"-p {_port} -c listen_addresses=127.0.0.1 -c unix_socket_directories=''", "start");
     }
 
     public async ValueTask DisposeAsync()
