@@ -28,8 +28,8 @@ public static class ActiveActiveClient
     /// <returns>The services.</returns>
     /// <remarks>
     /// The settings are read when the application starts. Invalid settings fail start-up with a <see cref="ConfigurationException"/>, which
-    /// lists every problem. The application accepts requests as soon as one site is up, or after 10 s at the latest. Streams
-    /// belong to one cluster: <see cref="IMultiClusterClient.GetCluster"/>.
+    /// lists every problem. The application accepts requests as soon as one site is up, or after 10 s at the latest. Streams that
+    /// the silos share fail over too. Others belong to one cluster: <see cref="IMultiClusterClient.GetCluster"/>.
     /// </remarks>
     public static IServiceCollection AddActiveActiveClient(
         this IServiceCollection services, IConfiguration configuration, Action<SiteId, IClientBuilder>? connect = null)
@@ -75,7 +75,7 @@ public static class ActiveActiveClient
     /// Delays start-up until a site is up, because the server accepts requests right afterwards and the first ones would otherwise fail.
     /// <c>UseOrleansClient</c> does the same.
     /// </summary>
-    private sealed class FirstSite(IMultiClusterClient client, IOptions<MultiClusterClientOptions> options) : IHostedService
+    internal sealed class FirstSite(IMultiClusterClient client, IOptions<MultiClusterClientOptions> options) : IHostedService
     {
         /// <summary>A call timeout of minutes must not delay the start that long.</summary>
         private static readonly TimeSpan Longest = TimeSpan.FromSeconds(10);

@@ -34,10 +34,15 @@ internal static class ClientInternals
     /// <summary>A client's table of observers.</summary>
     public static object ObserversOf(IServiceProvider client) => Observers.GetValue(client.GetRequiredService(Runtime))!;
 
-    public static void Register(object table, GrainId id, IGrainObserver observer) =>
+    public static void Register(object table, GrainId id, IAddressable observer) =>
         Add.Invoke(table, [observer, ObserverId.Invoke([id])]);
 
     public static void Deregister(object table, GrainId id) => Remove.Invoke(table, [ObserverId.Invoke([id])]);
+
+    /// <summary>The object that takes the events of all subscriptions of a client. Its first subscription makes it.</summary>
+    public static IAddressable StreamConsumerOf(IServiceProvider client) => (IAddressable)typeof(IGrainExtensionBinder)
+        .GetMethod(nameof(IGrainExtensionBinder.GetExtension))!.MakeGenericMethod(StreamInternals.ConsumerType)
+        .Invoke(client.GetRequiredService<IGrainContextAccessor>().GrainContext, BindingFlags.DoNotWrapExceptions, null, null, null)!;
 
     /// <summary>The connection that a started client keeps for each bucket of grains.</summary>
     public static object?[] ConnectionsOf(IServiceProvider client) => Buckets(client.GetRequiredService(Runtime));

@@ -39,7 +39,8 @@ public static class ActiveActiveGateway
         var settings = GatewaySettings.Read(builder.Configuration, areListed: connect is null);
         builder.AddGateway(settings, GatewayFiles.Open(settings), connect);
         BuiltWebAssets.UseIfNamed(builder);
-        builder.Services.AddHostedService<OpenListeners>();
+        builder.Services.AddHostedService<OpenListeners>().AddHostedService<ActiveActiveClient.FirstSite>();
+        GatewayProbes.AddTo(builder);
         return builder;
     }
 

@@ -11,6 +11,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
 
     private readonly (IAddressable First, IAddressable? Second) _consumers = stream.Audience.ConsumersOf(subscriber);
+    private readonly RoamingConsumer? _roaming =
+        subscriber.Site.Length == 0 && subscriber.Consumer.IsClient() ? new(stream.Audience, subscriber.Consumer, stream.Time) : null;
+
     private object? _token;
     private Exception? _untold;
     private long? _lastGood;
@@ -205,6 +208,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 
     private async Task<Handshake?> CallAsync(Func<IAddressable, Task<Handshake?>> call)
     {
+        if (_roaming is not null) return await _roaming.CallAsync(call);
         try
         {
             return await call(_consumers.First);

@@ -55,6 +55,7 @@ internal sealed class StandInQueues(IServiceCollection services)
             services.AddSingleton(known = new(services)).AddSingleton<SharedStreams>().AddSingleton<OrleansStreams>()
                 .AddSingleton<StreamPublishers>().AddSingleton<StreamAudience>().AddHostedService<BusyStreams>()
                 .AddSingleton<IConfigureGrainTypeComponents, StandInGrains>()
+                .AddSingleton<Orleans.Metadata.IGrainPropertiesProvider, StandInGrains>()
                 // Not by its type: a container that validates itself would miss the strong state of a silo without an arbiter.
                 .AddSingleton(silo => ActivatorUtilities.CreateInstance<StreamReports>(silo));
         for (var i = 0; i < services.Count; i++)

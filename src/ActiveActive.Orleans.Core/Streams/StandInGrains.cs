@@ -1,16 +1,14 @@
-using System.IO.Hashing;
-using System.Text;
 using ActiveActive.Arbitration;
 using Orleans.Metadata;
 
 namespace ActiveActive.Silo.Streams;
 
 /// <summary>For shared providers, activates stand-ins for the two grains that Orleans' clients call to subscribe and to publish.</summary>
-internal sealed class StandInGrains(IServiceProvider services) : IConfigureGrainTypeComponents
+internal sealed class StandInGrains(IServiceProvider services) : IConfigureGrainTypeComponents, IGrainPropertiesProvider
 {
-    public static readonly GrainType Rendezvous = GrainType.Create("pubsubrendezvous");
+    public static readonly GrainType Rendezvous = SharedStreamCalls.Rendezvous;
 
-    public static readonly GrainType Queue = GrainType.Create("memorystreamqueue");
+    public static readonly GrainType Queue = SharedStreamCalls.Queue;
 
     private IReadOnlySet<string> Providers => services.GetRequiredService<SharedStreams>().Names;
 
@@ -23,14 +21,16 @@ internal sealed class StandInGrains(IServiceProvider services) : IConfigureGrain
             shared.SetComponent<IGrainActivator>(new Choice(shared.GetComponent<IGrainActivator>()!, this));
     }
 
-    /// <summary>The key of either begins with its provider: with the name, or with a hash of it.</summary>
-    private static bool BelongsTo(GrainId grain, string provider) => grain.Type == Queue
-        ? grain.GetGuidKey().ToByteArray().AsSpan().StartsWith(XxHash64.Hash(Encoding.Unicode.GetBytes(provider)))
-        : $"{grain.Key}".StartsWith($"{provider}/", StringComparison.Ordinal);
+    /// <summary>Tells front ends which providers are shared.</summary>
+    public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
+    {
+        if (grainType != SharedStreamCalls.Stream) return;
+        foreach (var name in Providers) properties[SharedStreamCalls.ProviderProperty + name] = name;
+    }
 
     private object? Create(IGrainContext context)
     {
-        if (Providers.FirstOrDefault(name => BelongsTo(context.GrainId, name)) is not { } provider) return null;
+        if (Providers.FirstOrDefault(name => SharedStreamCalls.BelongsTo(context.GrainId, name)) is not { } provider) return null;
         Interleave(context); // they keep nothing, and one call that waits must not hold up the others
         return context.GrainId.Type == Queue ? SharedMemoryQueue.Of(provider, services) : SharedRendezvous.Of(services);
     }

@@ -27,7 +27,8 @@ internal sealed class StreamAudience(
     public Task KnowClassesAsync() => services.GetRequiredService<PeerClasses>().RefreshAsync();
 
     /// <summary>What <see cref="Subscriber.Site"/> is for a consumer that subscribes in this site.</summary>
-    public string SiteOf(GrainId consumer) => KindOf(consumer) is GrainActivations.Single or GrainActivations.Workers ? "" : Site;
+    public string SiteOf(GrainId consumer) => KindOf(consumer) is GrainActivations.Single or GrainActivations.Workers
+        || (consumer.IsClient() && RequestContext.Get(SharedStreamCalls.Roams) is true) ? "" : Site;
 
     /// <summary>Whether each site's twin has its own subscriptions. Those of a replicated grain count for both.</summary>
     public bool IsPerSite(GrainId consumer) => KindOf(consumer) is GrainActivations.SiteLocal or GrainActivations.Split;
@@ -36,8 +37,18 @@ internal sealed class StreamAudience(
     /// Whether a subscriber exists only in a site that has no silo, or in none. The arbiter says so: a cut is not enough.
     /// </summary>
     public bool IsDown(Subscriber subscriber) => subscriber.Site.Length > 0 && subscriber.Site != Site && IsPerSite(subscriber.Consumer)
-        ? ownership.Snapshot().LiveSites is { } live && live.Contains(settings.Site) && !live.Contains(SiteId.Parse(subscriber.Site))
+        ? IsDown(SiteId.Parse(subscriber.Site))
         : !subscriber.Consumer.IsClient() && Deployed.Find(subscriber.Consumer.Type) is null;
+
+    /// <summary>Whether the arbiter says that a site has no silo.</summary>
+    public bool IsDown(SiteId site) => ownership.Snapshot().LiveSites is { } live && live.Contains(settings.Site) && !live.Contains(site);
+
+    /// <summary>A front end's consumer as each site reaches it, this site first.</summary>
+    public (SiteId Site, IAddressable Consumer)[] PlacesOf(GrainId consumer) =>
+    [
+        (settings.Site, orleans.ConsumerOf(consumer)),
+        .. sites.Members(settings.Peers).Select(site => (site, orleans.ConsumerOf(ObserverIds.Tag(site, consumer)))),
+    ];
 
     /// <summary>Where a subscriber is called, and where else while that site cannot be reached.</summary>
     public (IAddressable First, IAddressable? Second) ConsumersOf(Subscriber subscriber)

@@ -22,6 +22,15 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     private readonly Dictionary<SiteId, object> _tables = [];
     private int _sweepAt;
 
+    /// <summary>Their consumers are observers too.</summary>
+    public ClientStreams Streams
+    {
+        get
+        {
+            lock (_lock) return field ??= new(carrier, this);
+        }
+    }
+
     private object Identity => carrier.GetRequiredService(ClientInternals.Details);
 
     /// <summary>Prepares the container of a cluster's client.</summary>
@@ -59,6 +68,20 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
         }
 
         return (IAddressable)grains.GetGrain(id).AsReference(interfaceType);
+    }
+
+    /// <summary>Tells all clusters' clients of an object that Orleans has registered with one of them.</summary>
+    /// <returns>False if the id is not one of this client's.</returns>
+    public bool TryShare(GrainId id, Func<IAddressable> find)
+    {
+        if (!$"{id}".StartsWith($"{ClientInternals.IdInDetails(Identity)}+", StringComparison.Ordinal)) return false;
+        lock (_lock)
+        {
+            if (_observers.ContainsKey(id)) return true;
+            var observer = _observers[id] = new(id, new(find()), new(1));
+            foreach (var table in _tables.Values) Register(table, observer);
+            return true;
+        }
     }
 
     public void Delete(IGrainObserver obj)
@@ -135,5 +158,5 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
         }
     }
 
-    private sealed record Observer(GrainId Id, WeakReference<IGrainObserver> Target, SemaphoreSlim Turn);
+    private sealed record Observer(GrainId Id, WeakReference<IAddressable> Target, SemaphoreSlim Turn);
 }

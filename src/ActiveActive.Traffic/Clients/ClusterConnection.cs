@@ -68,6 +68,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 
     public KeyValuePair<string, object?> Tag { get; }
 
+    public bool IsStopping => _stop.IsCancellationRequested;
+
     public void Start() => _running = RunAsync(_stop.Token);
 
     /// <summary>A call got a response of any kind. Every successful call comes here.</summary>
@@ -173,6 +175,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             });
             _registration.Configure(client);
             ClusterFilters.Restrict(client.Services);
+            _observers.Streams.AddTo(client.Services, this);
             client.AddOutgoingGrainCallFilter(_silos);
         });
         _observers.AddTo(builder.Services);

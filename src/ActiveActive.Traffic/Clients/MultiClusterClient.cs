@@ -61,10 +61,8 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
 
     public TrafficSnapshot Traffic => _state.Snapshot;
 
-    /// <summary>Callers use this for streams or other services of a single cluster's client.</summary>
-    IServiceProvider IClusterClient.ServiceProvider =>
-        throw new NotSupportedException(
-            "streams and other services belong to one cluster's client: take them from GetCluster(site) of IMultiClusterClient.");
+    /// <summary>Callers use this for streams.</summary>
+    IServiceProvider IClusterClient.ServiceProvider => _observers.Streams;
 
     public RouteExplanation Explain(GrainId grain, bool isWrite, RouteWish wish = default) => _router.Explain(grain, isWrite, wish);
 
