@@ -28,7 +28,7 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (body is not null && (request.Content is not null || !isRead)) Keep(request, body);
+        var kept = body is not null && (request.Content is not null || !isRead) ? Keep(request, body) : null;
         var needsOwnConnection = body is null || request.Headers.NonValidated.Contains("Upgrade");
         while (ServerChoice.MayGoOn(Arrivals, isRead && body is not null) && servers.Begin(order, _failed) is { } number)
         {
@@ -38,6 +38,7 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
             Arrivals++;
             bool? isAnswered = null;
             var why = "";
+            var readsBefore = kept?.Reads;
             try
             {
                 var response = await server.SendAsync(request, target, needsOwnConnection, cancellationToken);
@@ -48,7 +49,8 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
             catch (Exception error) when (error is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
             {
                 var notSent = ApplicationServer.WhyNotSent(error);
-                if (notSent is not null) Arrivals--;
+                // A pooled connection may have ended just as it was taken. No head leaves before its content has been asked for.
+                if (notSent is not null || (kept is not null && kept.Reads == readsBefore)) Arrivals--;
                 // An upload may have been broken off by its sender, and a reset stream concerns one request.
                 if (notSent is not null || (body is not null && error.InnerException is not HttpProtocolException)) isAnswered = false;
                 why = notSent ?? error.GetBaseException().Message;
@@ -67,11 +69,42 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
     /// Gives the request content that can be sent again. A write gets it even if it is empty: the handler silently repeats a request
     /// without content whose connection closes, though it may have been applied.
     /// </summary>
-    private static void Keep(HttpRequestMessage request, byte[] body)
+    private static KeptBody Keep(HttpRequestMessage request, byte[] body)
     {
-        var kept = new ByteArrayContent(body);
+        var kept = new KeptBody(body);
         if (request.Content is { } streamed)
             foreach (var (name, values) in streamed.Headers.NonValidated) kept.Headers.TryAddWithoutValidation(name, values);
         request.Content = kept;
+        return kept;
+    }
+
+    private sealed class KeptBody(byte[] body) : HttpContent
+    {
+        private int _reads;
+
+        /// <summary>How often the handler has begun to send it.</summary>
+        public int Reads => Volatile.Read(ref _reads);
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        {
+            Interlocked.Increment(ref _reads);
+            try
+            {
+                await stream.WriteAsync(body, cancellationToken);
+            }
+            catch (Exception error) when (error is IOException or ObjectDisposedException)
+            {
+                // Waiting for the response fails too, and only that failure says whether the server has handed the request back.
+            }
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = body.Length;
+            return true;
+        }
     }
 }

@@ -122,4 +122,48 @@ public sealed class ServerLossTests(ShopGateway shop)
         for (; frozen.Pending(); connections++) (await frozen.AcceptSocketAsync(Stop)).Dispose();
         Assert.InRange(connections, 1, answers.Length / 2);
     }
+
+    [Fact]
+    public async Task Writes_WhileServersAreReplacedInTurn_AllArriveOnce()
+    {
+        using var secrets = new TestSecrets();
+        var certificate = secrets.Issue("silo");
+        await using var a1 = await new ApplicationStub("a1", certificate).StartAsync();
+        await using var a2 = await new ApplicationStub("a2", certificate).StartAsync();
+        await using var gateway = await ApplicationStub.GatewayAsync(
+            shop, [$"Gateway:Application:a={a1.Url},{a2.Url}", .. ApplicationStub.Tls(secrets)]);
+        var (sent, isOver) = (0, false);
+        var writers = Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+        {
+            try
+            {
+                while (!Volatile.Read(ref isOver))
+                {
+                    var answer = await Answer.SendAsync(gateway.Public, "POST", $"/{Interlocked.Increment(ref sent)}", "{}");
+                    Assert.True(answer.Status == 200, $"{answer}");
+                }
+            }
+            finally
+            {
+                Volatile.Write(ref isOver, true);
+            }
+        }));
+
+        for (var round = 0; round < 20 && !writers.IsCompleted; round++)
+        {
+            var (leaving, staying) = round % 2 == 0 ? (a1, a2) : (a2, a1);
+            await leaving.DisposeAsync();
+            var before = staying.Seen.Count;
+            await Until.TrueAsync("the other server to get writes", () => staying.Seen.Count > before + 20 || writers.IsCompleted);
+            await leaving.StartAsync();
+            // A request that found it stopped does not come back to it, so the other must not stop under that request.
+            before = Volatile.Read(ref sent);
+            await Until.TrueAsync("the writes so far to arrive", () => writers.IsCompleted || Enumerable.Range(1, before)
+                .Select(number => $"POST /{number}").ToHashSet().IsSubsetOf(a1.Seen.Concat(a2.Seen)));
+        }
+
+        Volatile.Write(ref isOver, true);
+        await writers;
+        Assert.Equal(sent, a1.Seen.Count + a2.Seen.Count);
+    }
 }
