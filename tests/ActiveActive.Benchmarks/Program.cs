@@ -32,6 +32,7 @@ var quick = new Option<bool>(
 { Description = "6 rounds of half a second: shows that everything works, and orders of magnitude", Recursive = true };
 var inFlight = new Option<int?>("--in-flight") { Description = "b1: only this number of writes in flight, e.g. 64", Recursive = true };
 var overAmqp = new Option<bool>("--amqp") { Description = "b8: replicate over AMQP, and not over Kafka's protocol", Recursive = true };
+var hubKind = new Option<string>("--hub") { Description = "measure this hub against the local broker" }.AcceptOnlyFromAmong("redis");
 var rate = new Option<int?>("--rate") { Description = "b8: writes a second; half of what both take by default", Recursive = true };
 var minutes = new Option<int?>("--minutes")
 { Description = "idle, postgres-churn, growth: how long; 5, 8 and 30 by default", Recursive = true };
@@ -121,7 +122,9 @@ var root = new RootCommand(
 foreach (var benchmark in benchmarks)
 {
     var command = new Command(benchmark.Name, benchmark.What);
-    command.SetAction((parsed, _) => RunAsync(parsed, benchmark.Name, benchmark.Run));
+    if (benchmark.Name == "b8") command.Add(hubKind);
+    command.SetAction((parsed, _) => parsed.GetValue(hubKind) is null
+        ? RunAsync(parsed, benchmark.Name, benchmark.Run) : RunAsync(parsed, "b8-redis", RedisHubBenchmark.RunAsync));
     root.Add(command);
 }
 

@@ -72,11 +72,13 @@ internal static class ReplicatedSilo
         });
     }
 
-    /// <summary>Over Kafka's protocol at an address, over AMQP with a connection string.</summary>
+    /// <summary>Over Kafka's protocol at an address, over AMQP with a connection string, on Redis with its URL.</summary>
     private static void Reach(EventHubStreamOptions options, string hub)
     {
         (options.Hub, options.PartitionCount) = (Topic, HubPartitions);
         if (hub.StartsWith("Endpoint=", StringComparison.Ordinal)) (options.Protocol, options.ConnectionString) = (HubProtocol.Amqp, hub);
+        else if (hub.StartsWith("redis:", StringComparison.Ordinal))
+            (options.Protocol, options.ConnectionString) = (HubProtocol.Redis, hub);
         else options.BootstrapServers = hub;
     }
 

@@ -12,9 +12,10 @@ namespace ActiveActive.Benchmarks.Replicated;
 /// </summary>
 internal static class ReplicationLagBenchmark
 {
+    public const int Grains = 4096;
+
     private const int Partitions = ReplicatedSilo.HubPartitions;
     private const int Bytes = 1024;
-    private const int Grains = 4096;
     private const string RawTopic = "raw";
 
     public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress)
@@ -34,6 +35,7 @@ internal static class ReplicationLagBenchmark
         Task Write(long number, byte[] payload) => grains[number % Grains].Write(new Immutable<byte[]>(payload));
 
         progress("every grain once, in both sites");
+        await ActivateAsync(far);
         await Parallel.ForAsync(
             0, Grains, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (i, _) => await RoundTripAsync(i, Write));
         var run = new PairedRun(
@@ -68,7 +70,11 @@ internal static class ReplicationLagBenchmark
         return [.. latency.Compare(options.Seed, marks), .. beside.Compare(options.Seed, marks)];
     }
 
-    private static Func<Task> Turns(Func<long, byte[], Task> send)
+    public static Task ActivateAsync(IHost site) => Parallel.ForAsync(
+        0, Grains, new ParallelOptions { MaxDegreeOfParallelism = 64 },
+        async (i, _) => await site.Services.GetRequiredService<IGrainFactory>().GetGrain<IReplicatedValueGrain>(i).Activate());
+
+    public static Func<Task> Turns(Func<long, byte[], Task> send)
     {
         var next = -1L;
         return () => RoundTripAsync(Interlocked.Increment(ref next), send);

@@ -16,7 +16,12 @@ public interface IValueGrain : IGrainWithIntegerKey
 
 /// <summary>On the facet.</summary>
 [Alias("bench.IReplicatedValueGrain")]
-public interface IReplicatedValueGrain : IValueGrain;
+public interface IReplicatedValueGrain : IValueGrain
+{
+    /// <summary>Only an active grain hears of merges, and so reports arrivals.</summary>
+    [Alias("Activate")]
+    Task Activate();
+}
 
 /// <summary>On Orleans' own facet: the baseline.</summary>
 [Alias("bench.IPlainValueGrain")]
@@ -37,6 +42,8 @@ internal sealed class ReplicatedValueGrain : Grain, IReplicatedValueGrain
     }
 
     public Task Write(Immutable<byte[]> value) => _state.ApplyAsync((state, m) => state.Assign(m, m.Stamp, value.Value));
+
+    public Task Activate() => Task.CompletedTask;
 }
 
 [GrainType("bench.plain")]
