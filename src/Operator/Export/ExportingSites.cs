@@ -63,7 +63,7 @@ internal sealed class ExportingSites
                     tally.AddWritten(page.Written);
                     Interlocked.Add(ref failures, page.Lines.Where(line => line.Fate == ExportLine.Failed).Sum(line => line.Count));
                     var sum = Interlocked.Add(ref records, page.Lines.Sum(line => line.Count));
-                    Tell($"  {sum:N0} records, {100 * Volatile.Read(ref done) / parts.Length} % of the parts, {tally.Written:N0} written");
+                    Tell($"  {sum:N0} records in {Volatile.Read(ref done)} of {parts.Length} parts, {tally.Written:N0} rows changed");
                     query = page.Next is null ? null : $"?after={Uri.EscapeDataString(page.Next)}";
                 }
 

@@ -1,4 +1,6 @@
+using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Merging;
+using ActiveActive.Tests.Sharing;
 using ActiveActive.Tests.Silo;
 using Npgsql;
 using StackExchange.Redis;
@@ -42,10 +44,31 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         await application.RequireRoundTripAsync();
     }
 
+    [Fact]
+    public async Task Export_SiteLocalStateInARedisProvider_NamesIt()
+    {
+        var server = $"{redis.ConnectionString()},defaultDatabase=2";
+        await using var application = new MovingOut((silo, name) =>
+            silo.AddRedisGrainStorage(name, options => options.ConfigurationOptions = ConfigurationOptions.Parse(server)));
+        await application.MoveInAsync();
+        await application.Sites.A.Grains.Script<LocalSum>("k").DoAsync(g => g.WriteAsync());
+
+        var (code, text) = await application.ExportAsync();
+
+        Assert.Equal(1, code);
+        Assert.Contains("test.LocalSum, 'sum' (1, such as test.LocalSum/k)", text, StringComparison.Ordinal);
+    }
+
     private static async Task<object?> RunAsync(string database, string statement)
     {
         await using var source = NpgsqlDataSource.Create(database);
         await using var command = source.CreateCommand(statement);
         return await command.ExecuteScalarAsync();
     }
+}
+
+[GrainType($"test.{nameof(LocalSum)}"), SiteLocal]
+public sealed class LocalSum([PersistentState("sum", Paged.Provider)] IPersistentState<Sum> sum) : Scripted
+{
+    internal Task WriteAsync() => sum.WriteStateAsync();
 }
