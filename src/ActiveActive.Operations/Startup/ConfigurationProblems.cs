@@ -11,6 +11,7 @@ public sealed class ConfigurationProblems
 {
     private readonly List<ConfigurationProblem> _problems = [];
     private readonly List<ConfigurationProblem> _warnings = [];
+    private readonly List<(string Section, string Key)> _passedOver = [];
 
     /// <summary>What was found so far, in the order found.</summary>
     public IReadOnlyList<ConfigurationProblem> All => _problems;
@@ -51,6 +52,9 @@ public sealed class ConfigurationProblems
     public void ThrowIfAny()
     {
         HostRun.Current?.Warn(_warnings);
+        foreach (var (section, key) in _passedOver)
+            if (_problems.Find(p => p is { Value: null, IsKeyWrong: false } && IsIn(section, p.Key)) is { } unset)
+                AddWrongKey($"{section}:{key}", $"is left to the application; if it was meant as {unset.Key}, rename it.");
         if (_problems.Count > 0) throw new ConfigurationException(_problems);
     }
 
@@ -60,6 +64,11 @@ public sealed class ConfigurationProblems
         var warning = new ConfigurationProblem(key, null, remedy) { IsKeyWrong = true };
         if (!_warnings.Contains(warning)) _warnings.Add(warning);
     }
+
+    /// <summary>Notes a key that is taken for the application's. It is named if its section turns out to lack one of ours.</summary>
+    internal void PassOver(string section, string key) => _passedOver.Add((section, key));
+
+    private static bool IsIn(string section, string key) => key.StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 
     private static string? Text(object? value) =>
         Convert.ToString(value, CultureInfo.InvariantCulture) is { Length: > 0 } text ? text : null;

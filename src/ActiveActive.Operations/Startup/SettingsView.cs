@@ -92,6 +92,7 @@ internal sealed class SettingsView : IConfiguration
             else foreign.Add(child.Key);
         }
 
+        foreach (var key in foreign) problems.PassOver(section, key);
         if (foreign.Count > 0)
             problems.WarnOfKey(section, $"has keys unknown to ActiveActive, left to the application: {string.Join(", ", foreign)}.");
         WarnOfOverridden(section, problems);

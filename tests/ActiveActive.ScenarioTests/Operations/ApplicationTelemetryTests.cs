@@ -139,6 +139,7 @@ public sealed class ApplicationTelemetryTests
         [
             "Gateway:Site=a", "Gateway:Name=gateway-a", "Clusters:a=", "Gateway:PublicUrl=http://127.0.0.1:0", "Gateway:LeaveTime=0s",
             "Gateway:AdminUrl=http://127.0.0.1:0", $"Gateway:AdminKeyFile={folder}/key", $"Gateway:DataFolder={folder}",
+            "Gateway:AttemptTimeout=100ms", "Gateway:CallTimeout=100ms", // its start waits that long for a site
         ]);
         app.AddActiveActiveGateway((_, client) => client.UseStaticClustering(Array.Empty<IPEndPoint>()));
     }
