@@ -188,6 +188,12 @@ MUTANTS = [
            "&& _begun == begun", "&& (MUTANT || _begun == begun)"),
     Mutant("O11-writes-despite-what-it-names", "Export_WithDataThatCannotBeCarried", "src/Operator/Export/ExportTally.cs",
            "!isPartial &&", "!MUTANT && CODE"),
+    Mutant("deploy-overwrites-an-edited-file", "Again_WhenBothChangedAFile", "src/LocalWorld/Deploying/DeploymentFolder.cs",
+           "found is null || found == written", "MUTANT || CODE"),
+    Mutant("deploy-makes-other-secrets", "Again_InACloneWithoutTheSecrets", "src/LocalWorld/Deploying/DeploymentFolder.cs",
+           "_record is { HasSecrets: true }", "!MUTANT && CODE"),
+    Mutant("deploy-starts-on-an-empty-store", "Release_ThatWouldNotFindTheData", "src/LocalWorld/Deploying/DeploymentPlan.cs",
+           "Choices.Store != earlier.Choices.Store", "!MUTANT && CODE"),
     Mutant("V1-passes-a-prepared-state", "Marks_OfAnotherIncarnation", f"{SILO}/Views/Core/LogMarks.cs",
            "state.Place - 1", "MUTANT ? long.MaxValue : CODE"),
 ]

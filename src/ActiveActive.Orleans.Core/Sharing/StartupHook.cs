@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Operations;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
 using Microsoft.Extensions.Options;
@@ -63,7 +64,7 @@ internal sealed class StartupHook(string file) : IObserver<DiagnosticListener>, 
     {
         var (settings, configuration) = (services.GetRequiredService<SiloSettings>(), services.GetRequiredService<IConfiguration>());
         var cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value;
-        var isNamed = !string.IsNullOrWhiteSpace(configuration["ActiveActive:Silo:ServiceId"] + configuration["Silo:ServiceId"]);
+        var isNamed = !string.IsNullOrWhiteSpace(new SettingsView(configuration)["Silo:ServiceId"]);
         var replicates = services.GetRequiredService<SharedGrains>().Classes.Any(grain => ReplicatedParameters.Of(grain).Any());
         return JsonSerializer.Serialize(new
         {

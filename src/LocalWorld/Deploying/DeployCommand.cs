@@ -112,6 +112,7 @@ internal sealed class DeployCommand
 
     private async Task<int> RunAsync(ParseResult parsed, TextWriter output, CancellationToken stop)
     {
+        if (OperatingSystem.IsWindows()) throw new WorldException("its scripts and file permissions are those of Unix: run it under WSL.");
         var shown = Path.TrimEndingDirectorySeparator(parsed.GetRequiredValue(_to));
         var folder = new DeploymentFolder(shown);
         var choices = Choose(parsed, folder);

@@ -65,7 +65,7 @@ internal static partial class DeploymentFiles
             """;
     }
 
-    private static void AddChart(IDictionary<string, string> files, DeploymentPlan deployment)
+    private static void AddChart(SortedDictionary<string, string> files, DeploymentPlan deployment)
     {
         files["update"] = Templates.Read("application/update-kubernetes");
         files[".env"] = $"""
@@ -83,7 +83,7 @@ internal static partial class DeploymentFiles
         Copy(files, "prometheus/alerts", "chart/alerts");
     }
 
-    private static void AddCompose(IDictionary<string, string> files, DeploymentPlan deployment)
+    private static void AddCompose(SortedDictionary<string, string> files, DeploymentPlan deployment)
     {
         var choices = deployment.Choices;
         if (choices.Target == DeploymentTarget.OneMachine) files["compose.yml"] = new ComposeLayout(deployment, null).Write();
@@ -157,7 +157,7 @@ internal static partial class DeploymentFiles
         foreach (var site in Sites) yield return $"{site}_{(deployment.Choices.Store == Redis ? Postgres : Redis)}:";
     }
 
-    private static void Copy(IDictionary<string, string> files, string from, string to)
+    private static void Copy(SortedDictionary<string, string> files, string from, string to)
     {
         foreach (var file in Templates.Below(from).Where(file => !file.EndsWith(".test.yml", StringComparison.Ordinal)))
             files[$"{Hidden}/{to}/{file}"] = Templates.Read($"{from}/{file}");

@@ -4,6 +4,7 @@ using System.Reflection;
 using ActiveActive.Client.Commands;
 using ActiveActive.Client.Terminal;
 using ActiveActive.LocalWorld.Commands;
+using ActiveActive.LocalWorld.Deploying;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Tool;
@@ -33,6 +34,7 @@ internal static class ToolProgram
             foreach (var command in worlds.Append(root)) command.SetAction(RefuseWorld);
         root.Subcommands.Add(CheckCommand.Create());
         root.Subcommands.Add(IssuerCommand.Create());
+        root.Subcommands.Add(DeployCommand.Create());
         return root;
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActiveActive.Tests.Architecture;
 
 namespace ActiveActive.Tests.Deployment;
@@ -8,7 +9,8 @@ namespace ActiveActive.Tests.Deployment;
 /// <summary>A compose file as an engine reads it, with the values of <c>.env.example</c>.</summary>
 /// <param name="Services">Its services.</param>
 /// <param name="Networks">Its networks, with the addresses that the engine may give away where not all of them are.</param>
-internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> Services, IReadOnlyDictionary<string, string?> Networks)
+internal sealed partial record ComposeFile(
+    IReadOnlyDictionary<string, ComposeService> Services, IReadOnlyDictionary<string, string?> Networks)
 {
     /// <summary>Everything on one machine.</summary>
     public const string OneMachine = "docker-compose.yml";
@@ -47,6 +49,42 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
             },
         };
         foreach (var (name, value) in changes) start.Environment[name] = value;
+        return await ReadAsync(file, start);
+    }
+
+    /// <summary>Reads a file that <c>activeactive deploy</c> has written, with its own <c>.env</c> and no profile.</summary>
+    public static Task<ComposeFile> ReadWrittenAsync(string file)
+    {
+        Tool.Require("docker-compose", "docker-compose, 2.24 or later");
+        return ReadAsync(file, new ProcessStartInfo("docker-compose", ["-f", file, "config", "--format", "json"]));
+    }
+
+    /// <summary>Each service that a setting names shares a network with it, or is among these, behind a published port.</summary>
+    public void AssertReaches(IReadOnlyList<ComposeService> elsewhere)
+    {
+        var named = 0;
+        foreach (var service in Services.Values)
+            foreach (Match address in Address().Matches(string.Join(' ', service.Environment.Values.Concat(service.Command))))
+            {
+                var (name, port) = (address.Groups["name"].Value, address.Groups["port"].Success
+                    ? int.Parse(address.Groups["port"].ValueSpan, System.Globalization.CultureInfo.InvariantCulture) : 5432);
+                named++;
+                if (name == service.Name) continue;
+                if (Services.TryGetValue(name, out var other))
+                    Assert.True(other.Networks.Keys.Intersect(service.Networks.Keys).Any(),
+                        $"{service.Name} shares no network with {name}");
+                else
+                    Assert.True(
+                        elsewhere.Any(o => o.Ports.Contains((service.Elsewhere.GetValueOrDefault(name, ""), port, TargetOf(o, port)))
+                            && o.Name == name),
+                        $"{service.Name} does not reach {name}:{port}");
+            }
+
+        Assert.True(named > 2, $"only {named} addresses were found");
+    }
+
+    private static async Task<ComposeFile> ReadAsync(string file, ProcessStartInfo start)
+    {
         var (code, output, error) = await Tool.RunAsync(start);
         Assert.True(code == 0, $"{file}: {error}");
         using var document = JsonDocument.Parse(output);
@@ -56,9 +94,16 @@ internal sealed record ComposeFile(IReadOnlyDictionary<string, ComposeService> S
             document.RootElement.GetProperty("networks").EnumerateObject().ToDictionary(n => n.Name, n => RangeOf(n.Value)));
     }
 
+    private static int TargetOf(ComposeService service, int published) =>
+        service.Ports.FirstOrDefault(p => p.Published == published).Target;
+
     private static string? RangeOf(JsonElement network) =>
         network.TryGetProperty("ipam", out var addresses) && addresses.TryGetProperty("config", out var pools)
         && pools[0].TryGetProperty("ip_range", out var range) ? range.GetString() : null;
+
+    /// <summary>A service by its name, in a URL, a host and port, or a connection string to a database.</summary>
+    [GeneratedRegex(@"\b(?<name>(silo|gateway|sql|front|store|hub|hub-redis|etcd)-\w(-\d)?)\b(:(?<port>\d+))?(?=[/,;\s]|$)")]
+    private static partial Regex Address();
 }
 
 /// <summary>One service.</summary>

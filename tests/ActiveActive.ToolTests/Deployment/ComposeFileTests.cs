@@ -128,25 +128,8 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
     {
         var compose = await ComposeFile.ReadAsync(file);
         var elsewhere = (await Task.WhenAll(others.Select(ComposeFile.ReadAsync))).SelectMany(o => o.Services.Values).ToArray();
-        var named = 0;
-        foreach (var service in compose.Services.Values)
-            foreach (Match address in Address().Matches(string.Join(' ', service.Environment.Values.Concat(service.Command))))
-            {
-                var (name, port) = (address.Groups["name"].Value, address.Groups["port"].Success
-                    ? int.Parse(address.Groups["port"].ValueSpan, System.Globalization.CultureInfo.InvariantCulture) : 5432);
-                named++;
-                if (name == service.Name) continue;
-                if (compose.Services.TryGetValue(name, out var other))
-                    Assert.True(other.Networks.Keys.Intersect(service.Networks.Keys).Any(),
-                        $"{service.Name} shares no network with {name}");
-                else
-                    Assert.True(
-                        elsewhere.Any(o => o.Ports.Contains((service.Elsewhere.GetValueOrDefault(name, ""), port, TargetOf(o, port)))
-                            && o.Name == name),
-                        $"{service.Name} does not reach {name}:{port}");
-            }
 
-        Assert.True(named > 2, $"{file}: only {named} addresses were found");
+        compose.AssertReaches(elsewhere);
     }
 
     /// <summary>S6: a silo that knew only its own site's member would lose the arbiter with it.</summary>
@@ -310,9 +293,6 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
             name => Assert.Matches($@"names: \[[^\]]*\b{name}\b", text));
     }
 
-    private static int TargetOf(ComposeService service, int published) =>
-        service.Ports.FirstOrDefault(p => p.Published == published).Target;
-
     private void AssertLinkIsValid(ComposeService service, SiloSettings settings)
     {
         var link = new SiteLinkOptions();
@@ -338,10 +318,6 @@ public sealed partial class ComposeFileTests(MadeSecrets secrets) : IClassFixtur
 
     [GeneratedRegex(@"\$\{(?<name>[A-Z_]+)")]
     private static partial Regex Variable();
-
-    /// <summary>A service by its name, in a URL, a host and port, or a connection string to a database.</summary>
-    [GeneratedRegex(@"\b(?<name>(silo|gateway|sql|store|hub|etcd)-\w(-\d)?)\b(:(?<port>\d+))?(?=[/,;\s]|$)")]
-    private static partial Regex Address();
 
     [GeneratedRegex(@"(^\s+\w*(PASSWORD|SECRET|_KEY):(?! /secrets/)|password=)(?<value>[^;,\n]*(\}|$))",
         RegexOptions.IgnoreCase | RegexOptions.Multiline)]

@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using ActiveActive.Gateway.Hosting;
+using ActiveActive.LocalWorld.Deploying;
+using ActiveActive.Silo;
+using Microsoft.Extensions.Configuration;
+
+namespace ActiveActive.Tests.Deployment;
+
+/// <summary>Compose reads what <c>activeactive deploy</c> writes, and the hosts take its settings and secrets. Needs no engine.</summary>
+public sealed class WrittenDeploymentTests
+{
+    private readonly string _folder = Path.Combine(TestFolder.Create(), "deploy");
+
+    [Fact]
+    public async Task Defaults_WithoutReplicatedState_HaveTwelveContainersAndNoHub()
+    {
+        var compose = Assert.Single(await WriteAsync(Deployments.Plain));
+
+        Assert.Equal(
+            [
+                "etcd-a", "etcd-b", "etcd-w", "gateway-a", "gateway-b", "ownership", "silo-a-1", "silo-a-2", "silo-b-1", "silo-b-2",
+                "sql-a", "sql-b",
+            ],
+            compose.Services.Keys.Order(StringComparer.Ordinal));
+        Assert.All(compose.Services.Values.SelectMany(service => service.Ports), port => Assert.Equal("127.0.0.1", port.Address));
+        Assert.Contains($"--service-id={Deployments.Plain.Application.ServiceId}", compose.Services["ownership"].Command.Select(Unescape));
+        Assert.All(Named(compose, "silo-"), silo => Assert.False(SiloSettings.Read(SettingsOf(silo)).Replication.Enabled));
+    }
+
+    [Theory]
+    [InlineData(false, "postgres", null, false)]
+    [InlineData(false, "redis", "kafka", true)]
+    [InlineData(true, "postgres", "redis", true)]
+    [InlineData(true, "redis", "kafka", false)]
+    public async Task Services_WithAnyChoices_HaveValidSettingsAndReachEachOther(bool hasHosts, string store, string? hub, bool hasFront)
+    {
+        var plan = hub is null ? Deployments.Plain : Deployments.Replicated(hub);
+        var files = await WriteAsync(plan with
+        {
+            Choices = plan.Choices with { Store = store, Silos = 4, Hosts = hasHosts ? Deployments.Hosts : [], Monitoring = hasFront },
+            FrontProgram = hasFront ? "Front.dll" : null,
+        });
+
+        foreach (var file in files) file.AssertReaches([.. files.Except([file]).SelectMany(other => other.Services.Values)]);
+        var silos = files.SelectMany(file => Named(file, "silo-")).Select(silo => SiloSettings.Read(SettingsOf(silo))).ToArray();
+        var gateways = files.SelectMany(file => Named(file, "gateway-")).Select(one => GatewaySettings.Read(SettingsOf(one))).ToArray();
+        Assert.Equal((8, 2), (silos.Length, gateways.Length));
+        Assert.Empty(silos.SelectMany(silo => silo.Security.Warnings).Concat(gateways.SelectMany(gateway => gateway.Warnings)));
+        Assert.All(silos, silo => Assert.Equal(
+            (store == "postgres", hub is not null), (silo.Store.Provider is not null, silo.Replication.Enabled)));
+        Assert.All(
+            silos.Select(silo => silo.Silo.ServiceId).Concat(gateways.Select(gateway => gateway.Gateway.ServiceId)),
+            id => Assert.Equal(plan.Application.ServiceId, id));
+    }
+
+    [Fact]
+    public async Task Settings_OfTheApplication_AreNotOverridden()
+    {
+        var compose = Assert.Single(await WriteAsync(Deployments.Plain with { FrontProgram = "Front.dll" }));
+
+        Assert.All(
+            Named(compose, "silo-").SelectMany(silo => silo.Environment.Keys),
+            key => Assert.StartsWith("ActiveActive__", key, StringComparison.Ordinal));
+        Assert.All(Named(compose, "front-").SelectMany(front => front.Environment.Keys), key =>
+            Assert.Matches("^(ActiveActive__|ASPNETCORE_|Kestrel__Endpoints__Gateways__)", key));
+    }
+
+    [Fact]
+    public async Task Secrets_AtASecondRun_StayAndAreClosedToOtherUsers()
+    {
+        await WriteAsync(Deployments.Plain);
+        var before = Directory.GetFiles($"{_folder}/secrets", "*", SearchOption.AllDirectories)
+            .Where(file => !file.EndsWith(".srl", StringComparison.Ordinal)).ToDictionary(file => file, File.ReadAllText);
+
+        await WriteAsync(Deployments.With(choices => choices with { Silos = 3 }) with { FrontProgram = "Front.dll" });
+
+        Assert.All(before, file => Assert.Equal(file.Value, File.ReadAllText(file.Key)));
+        Assert.All(new DirectoryInfo($"{_folder}/secrets").GetDirectories().Append(new($"{_folder}/settings")), folder =>
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, folder.UnixFileMode));
+        Assert.True(new FileInfo($"{_folder}/secrets/b/front/service.pem").UnixFileMode.HasFlag(UnixFileMode.OtherRead));
+    }
+
+    [Theory]
+    [InlineData("compose", "begin", "cut", "store:b", 2)]
+    [InlineData("compose", "begin", "kill", "site:b;x", 2)]
+    [InlineData("compose", "end", "cut", "store:b", 0)]
+    [InlineData("kubernetes", "begin", "pause", "store:b", 2)]
+    [InlineData("kubernetes", "end", "pause", "store:b", 0)]
+    public async Task Fault_ThatACommandCannotInject_IsRefusedAndNeedsNoEnd(string name, string phase, string kind, string target, int code)
+    {
+        Tool.Require("sh", "dash");
+        var (exit, _, error) = await Tool.RunAsync(
+            new ProcessStartInfo($"{Architecture.Repository.Root}/deploy/faults/{name}", [phase, kind, target, "30"])
+            { Environment = { ["RELEASE"] = "orders", ["ON_HOST"] = "false" } });
+
+        Assert.Equal((code, code != 0), (exit, error.Contains(target, StringComparison.Ordinal)));
+    }
+
+    private static IEnumerable<ComposeService> Named(ComposeFile file, string start) =>
+        file.Services.Values.Where(service => service.Name.StartsWith(start, StringComparison.Ordinal));
+
+    /// <summary>Compose prints a file that it could read again.</summary>
+    private static string Unescape(string text) => text.Replace("$$", "$", StringComparison.Ordinal);
+
+    private IConfigurationRoot SettingsOf(ComposeService service) => new ConfigurationBuilder()
+        .AddInMemoryCollection(service.Environment.Select(variable => KeyValuePair.Create(
+            variable.Key.Replace("__", ":", StringComparison.Ordinal),
+            (string?)Unescape(variable.Value).Replace(
+                "/secrets", $"{_folder}/secrets/{service.Name.Split('-')[1]}/{service.Name.Split('-')[0]}", StringComparison.Ordinal))))
+        .Build();
+
+    private async Task<ComposeFile[]> WriteAsync(DeploymentPlan plan)
+    {
+        Tool.Require("openssl", "openssl");
+        var folder = new DeploymentFolder(_folder);
+        await folder.WriteAsync(plan, DeploymentFiles.Of(plan), () => DeployCommand.MakeSecretsAsync(folder, plan, CancellationToken.None));
+        return await Task.WhenAll(Directory.GetFiles(_folder, "*.yml").Select(ComposeFile.ReadWrittenAsync));
+    }
+}
