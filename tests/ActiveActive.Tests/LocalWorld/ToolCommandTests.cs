@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using ActiveActive.Client.Commands;
+using ActiveActive.LocalWorld.Deploying;
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Tool;
 using ActiveActive.Operator;
@@ -33,6 +34,19 @@ public sealed class ToolCommandTests
             var names = same.Count() == 1 ? [same.Key] : same.SelectMany(group => group.Subcommands).Select(c => $"{same.Key} {c.Name}");
             Assert.All(names, name => Assert.True(Regex.Count(help, $"(?m)^  {name} +[A-Z]") == 1, $"the help must list '{name}' once"));
         }
+    }
+
+    /// <summary>That script gives what it does not know to the client.</summary>
+    [Fact]
+    public void ScriptOfADeployment_KnowsEveryCommandOfTheOperator()
+    {
+        var script = Templates.Read("application/activeactive");
+        var ofClient = ClientProgram.Define(Common).Subcommands.Select(command => command.Name).ToHashSet();
+
+        Assert.All(
+            RunByTool.Define(Common).Subcommands.SelectMany(command => ofClient.Contains(command.Name)
+                ? command.Subcommands.Select(below => $"'{command.Name} {below.Name}'") : [$"'{command.Name} '*"]),
+            pattern => Assert.Contains(pattern, script, StringComparison.Ordinal));
     }
 
     [Fact]
