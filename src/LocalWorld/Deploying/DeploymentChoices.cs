@@ -13,8 +13,8 @@ internal sealed partial record DeploymentChoices
     public const string Kafka = "kafka";
     public const string EventHubs = "event-hubs";
 
-    /// <summary>With Compose, a site's silos share one host, and the 300 connections of its PostgreSQL.</summary>
-    public const int MostSilosOnAHost = 16;
+    /// <summary>With Compose, a site's silos share one host, and the 300 connections of its PostgreSQL at about 27 each.</summary>
+    public const int MostSilosOnAHost = 10;
 
     public static IReadOnlyList<string> Sites { get; } = ["a", "b"];
 

@@ -17,7 +17,7 @@ public sealed class DeploymentRefusalTests
         ["--kubernetes needs --domain"] = Plain.Choices with { Registry = "registry.example:5000/orders" },
         ["give one of them"] = Plain.Choices with { Registry = "r.example", Domain = "a.example", Hosts = Deployments.Hosts },
         ["--domain takes one host name"] = Plain.Choices with { Domain = "https://orders.example" },
-        ["up to 16"] = Plain.Choices with { Silos = 17 },
+        ["up to 10"] = Plain.Choices with { Silos = 11 },
         ["--store takes"] = Plain.Choices with { Store = "mysql" },
         ["--hub takes"] = Plain.Choices with { Hub = "rabbit" },
     };
