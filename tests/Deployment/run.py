@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Starts the whole deployment from docker-compose.yml in a Docker engine of its own, and does with it what operators do (docs/run/deployment.md).
+"""Starts the whole deployment from docker-compose.yml in a Docker engine of its own, and does with it what operators do (docs/reference/compose.md).
 
   run.py [FOLDER]   as root, after 'dotnet build -c Release'; FOLDER keeps images, volumes and logs (else they go)
 
@@ -29,7 +29,7 @@ def say(text: str) -> None:
 
 
 class Deployment:
-    """The commands of docs/run/deployment.md, as they stand there."""
+    """The commands of docs/reference/compose.md, as they stand there."""
 
     def __init__(self, engine: Engine, folder: str):
         self.engine, self.folder = engine, folder
@@ -140,7 +140,7 @@ def check_names_and_monitoring(engine: Engine) -> None:
 
 
 def rotate(deployment: Deployment) -> None:
-    """docs/run/deployment.md, 'Keys and certificates'. Silos that start afterwards prove that the stores have the new passwords."""
+    """docs/reference/compose.md, 'Keys and certificates'. Silos that start afterwards prove that the stores have the new passwords."""
     secrets, certificates = read_secrets(deployment.compose), certificates_shown(deployment.compose)
     deployment.tool("--env", "RENEW=now", "secrets")
     deployment.tool("rotate")

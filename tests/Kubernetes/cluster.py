@@ -110,8 +110,8 @@ class Cluster:
                 raise TimeoutError(f"not within {seconds:.0f} s: {wanted}")
             time.sleep(0.2)
 
-    def start_node(self, images: str) -> None:
-        """images: an archive as 'docker save' writes it. The one named 'pause' holds the namespaces of a pod."""
+    def start_node(self, images: str, names: dict[str, str] | None = None) -> None:
+        """images: an archive as 'docker save' writes it. The one named 'pause' holds the namespaces of a pod. names: more for SERVICE.NAMESPACE."""
         self._prepare_machine()
         config = f"--kubeconfig={self.kubeconfig}"
         self.start("kube-controller-manager", config, f"--service-account-private-key-file={self.folder}/accounts.key", "--leader-elect=false")
@@ -123,7 +123,8 @@ class Cluster:
             KUBELET | {"cgroupRoot": group_of(self.folder), "volumePluginDir": f"{self.folder}/plugins"})))
         self.start("kube-proxy", config, "--hostname-override=node", "--oom-score-adj=0", "--conntrack-max-per-core=0",
                    "--conntrack-tcp-timeout-established=0s", "--conntrack-tcp-timeout-close-wait=0s")
-        self.start("coredns", "-conf", self.write("Corefile", COREFILE.replace("KUBECONFIG", self.kubeconfig)))
+        rules = "".join(f"  rewrite name exact {name} {service}.svc.cluster.local\n" for name, service in (names or {}).items())
+        self.start("coredns", "-conf", self.write("Corefile", COREFILE.replace("KUBECONFIG", self.kubeconfig).replace("RULES", rules)))
         self.until("the node is ready", lambda: run(
             "kubectl", "get", "nodes", "-o", "jsonpath={.items[*].status.conditions[?(@.type=='Ready')].status}", check=False) == "True")
 
@@ -182,7 +183,7 @@ PODS = {"cniVersion": "0.4.0", "name": "pods", "plugins": [
 
 COREFILE = """.:53 {
   errors
-  kubernetes cluster.local {
+RULES  kubernetes cluster.local {
     kubeconfig KUBECONFIG it
   }
 }

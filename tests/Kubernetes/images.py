@@ -12,14 +12,14 @@ PACKAGES = ["libc6", "libgcc-s1", "libstdc++6", "libssl3", "zlib1g", "coreutils"
 PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
-def write_images(archive: str, programs: dict[str, str], registry: str, versions: list[str]) -> None:
-    """Writes images as 'docker save' does. programs: the folder with what was published of each. All versions are the same, but for their names."""
+def write_images(archive: str, programs: dict[str, tuple[str, str]], versions: list[str]) -> None:
+    """Writes images as 'docker save' does. programs: for each image, the published folder and its program. All versions are the same, but for their names."""
     with tarfile.open(archive, "w") as whole:
         base = add_layer(whole, add_machine)
         images = [add_image(whole, ["pause:1"], [base], {"Entrypoint": ["sleep", "infinity"], "Env": [PATH]})]
-        for program, folder in programs.items():
+        for image, (folder, program) in programs.items():
             own = add_layer(whole, lambda layer, folder=folder: layer.add(folder, "app"))
-            images.append(add_image(whole, [f"{registry}/activeactive-{program.lower()}:{version}" for version in versions], [base, own], {
+            images.append(add_image(whole, [f"{image}:{version}" for version in versions], [base, own], {
                 "Entrypoint": ["/usr/share/dotnet/dotnet", f"{program}.dll"], "WorkingDir": "/app", "User": "1654",
                 "Env": [PATH, "DOTNET_RUNNING_IN_CONTAINER=true", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=true"]}))
         add_file(whole, "manifest.json", json.dumps(images).encode())

@@ -31,12 +31,12 @@ def publish(folder: str) -> str:
     programs = {program: f"{folder}/programs/{program}" for program in ("Silo", "Gateway", "Operator")}
     for program, published in programs.items():
         run("dotnet", "publish", f"{PROJECT}/src/{program}", "-c", "Release", "--no-build", "-o", published, "-v", "quiet")
-    write_images(f"{folder}/images.tar", programs, "test.example", ["1", "2"])
+    write_images(f"{folder}/images.tar", {f"test.example/activeactive-{name.lower()}": (path, name) for name, path in programs.items()}, ["1", "2"])
     return f"{folder}/images.tar"
 
 
 def values() -> dict:
-    """One file for both sites, as docs/run/kubernetes.md has it. The clusters of both are one here, so that services of the other site have names."""
+    """One file for both sites, as docs/reference/chart.md has it. The clusters of both are one here, so that services of the other site have names."""
     small = {"requests": {"cpu": "10m", "memory": "128Mi"}}
     return {
         "sites": {site: {

@@ -16,9 +16,13 @@ def start_stores(cluster: Cluster) -> None:
                       "--appendonly", "yes", "--appendfsync", "always", "--maxmemory-policy", "noeviction", "--save", "", name=f"store-{site}")
         cluster.start("dotnet", BROKER, "--listener", f"{ADDRESS}:900{number}", "--data", f"{folder}/hub-{site}", "--topics", "replication:8",
                       name=f"hub-{site}")
-    cluster.start("etcd", "--data-dir", f"{folder}/arbiter", "--listen-client-urls", f"http://{ADDRESS}:12379", "--advertise-client-urls",
-                  f"http://{ADDRESS}:12379", "--listen-peer-urls", "http://127.0.0.1:12380", "--unsafe-no-fsync", "--log-level", "warn", name="arbiter")
+    start_arbiter(cluster)
     start_sql(cluster)
+
+
+def start_arbiter(cluster: Cluster) -> None:
+    cluster.start("etcd", "--data-dir", f"{cluster.folder}/arbiter", "--listen-client-urls", f"http://{ADDRESS}:12379", "--advertise-client-urls",
+                  f"http://{ADDRESS}:12379", "--listen-peer-urls", "http://127.0.0.1:12380", "--unsafe-no-fsync", "--log-level", "warn", name="arbiter")
 
 
 def start_sql(cluster: Cluster) -> None:

@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""Takes a plain Orleans application to production in Docker and back out, by the manual's commands, from packages, outside the checkout.
+
+  own_application.py PACKED [machine|hosts] [FOLDER]   as root; PACKED has what 'dotnet pack -c Release' made; FOLDER keeps images and logs
+
+machine: under load it gains a silo, gets a new release and passes the site-loss drill; then it is backed up, restored and exported.
+hosts: three Compose projects on three addresses of one engine, with a script in the place of ssh; it starts, and passes a drill.
+Exit code 0: no call failed outside a drill, and in the end plain Orleans has every acknowledged write.
+"""
+import os
+import shutil
+import signal
+import sys
+import tempfile
+from pathlib import Path
+
+from engine import Engine
+from images import PROJECT, make
+
+sys.path.append(f"{PROJECT}/tests/OwnApplication")
+from user import ADDRESS, PATIENT, User, say  # noqa: E402
+
+PAGE = "run/deployment.md"
+DEPLOY = "activeactive deploy Orders/Orders.csproj --front-end Front/Front.csproj --domain orders.example"
+HOSTS = ["10.0.1.5", "10.0.2.5", "10.0.3.5"]
+MOST_CONTAINERS = 12
+SSH = '#!/bin/sh\nmkdir -p "$HOSTS/$1" && cd "$HOSTS/$1" && exec sh -c "$2"\n'
+
+
+def write_deployment(user: User, command: str, doors: list[tuple[str, int]]) -> None:
+    print(user.type(PAGE, command))
+    with open(user.folder / "deploy/settings/silo.env", "a") as settings:
+        settings.writelines(f"ActiveActive__{key}={value}\n" for key, value in PATIENT.items())
+    user.callers.go_to(doors, f"{user.folder}/deploy/secrets/a/client/services.pem")
+
+
+def release(user: User, command: str) -> None:
+    user.type(PAGE, command)
+    user.type(PAGE, "deploy/update")
+
+
+def drill(user: User, name: str) -> None:
+    user.under_load(f"the drill {name}", lambda: print(user.type(PAGE, f"deploy/activeactive drill run {name} --site b")), may_fail=True)
+
+
+def move_out(user: User) -> None:
+    print(user.type(PAGE, "deploy/activeactive export"))
+
+
+def on_one_machine(user: User) -> None:
+    write_deployment(user, DEPLOY, [("127.0.0.1", 18080), ("127.0.0.1", 28080)])
+    user.type(PAGE, "deploy/update")
+    containers = [name for name in user.run("docker ps --all --format '{{.Names}}'").split() if "-front-" not in name]
+    say(f"{len(containers)} containers besides the application's front ends: {' '.join(sorted(containers))}")
+    assert len(containers) <= MOST_CONTAINERS
+    user.expect("release 1 in EUR")
+    # Some states that came from the old database are cleared: their rows must not come back.
+    user.callers.change_each(removes=True, grains=slice(1, None, 4))
+
+    user.under_load("it gains a silo", lambda: release(user, "activeactive deploy --silos 3"))
+    assert len(user.run("docker ps --quiet --filter name=silo --filter health=healthy").split()) == 6
+    user.edit("Orders/Grains.cs", "release 1", "release 2")
+    user.under_load("it gets a new release", lambda: release(user, "activeactive deploy"))
+    user.expect("release 2 in EUR")
+    drill(user, "site-loss")
+    user.expect("release 2 in EUR")
+
+    print(user.type(PAGE, "deploy/activeactive backup --to orders.backup"))
+    user.type(PAGE, "docker compose --project-directory deploy down --volumes")
+    user.type(PAGE, "docker compose --project-directory deploy up --detach --wait sql-a sql-b etcd-a etcd-b etcd-w")
+    print(user.type(PAGE, "deploy/activeactive restore --from orders.backup"))
+    user.type(PAGE, "deploy/update")
+    user.expect("release 2 in EUR")
+    user.callers.change_each(grains=slice(2, None, 4))
+    move_out(user)
+
+
+def on_three_hosts(user: User) -> None:
+    (user.folder / "tools/ssh").write_text(SSH)
+    (user.folder / "tools/ssh").chmod(0o755)
+    user.environment["HOSTS"] = f"{user.folder}/hosts"
+    write_deployment(user, f"{DEPLOY} --hosts {','.join(HOSTS)}", [(HOSTS[0], 18080), (HOSTS[1], 28080)])
+    user.type(PAGE, "deploy/update")
+    secrets = {host: os.listdir(user.folder / "hosts" / host / "activeactive/orders/secrets") for host in HOSTS}
+    assert list(secrets.values()) == [["a"], ["b"], ["w"]], f"the hosts have the secrets {secrets}"
+    user.expect("release 1 in EUR")
+    drill(user, "site-loss")
+    user.expect("release 1 in EUR")
+    move_out(user)
+
+
+def main(feed: Path, way: str, folder: Path) -> int:
+    for stale in ("user", "context"):
+        shutil.rmtree(folder / stale, ignore_errors=True)
+    (folder / "user").mkdir(parents=True)
+    engine = Engine(f"{folder}/engine")
+    user = User(folder / "user", engine.environment, f"/run/netns/{engine.namespace}")
+    try:
+        for address in (ADDRESS, *HOSTS):
+            engine.run("ip", "address", "add", f"{address}/32", "dev", "lo")
+        third_party = user.run(f"cat {PROJECT}/Dockerfile {PROJECT}/deploy/services.yml | grep -oE '[^ ]*(aspnet|postgres|etcd|openssl):[^ ]+'")
+        make(engine, f"{folder}/context", sorted(set(third_party.split())))
+        user.prepare(feed)
+        user.start_database()
+        user.on_plain_orleans(user.callers.change_each)
+        {"machine": on_one_machine, "hosts": on_three_hosts}[way](user)
+        user.run("docker stop $(docker ps --quiet --filter name=silo); docker rm --force $(docker ps --all --quiet)")
+        user.on_plain_orleans(lambda: None)
+        return 0
+    except (AssertionError, OSError, RuntimeError) as failure:
+        say(f"FAILED: {failure}")
+        user.run("mkdir -p logs; for name in $(docker ps --all --format '{{.Names}}'); do docker logs --timestamps $name > logs/$name 2>&1; done")
+        return 1
+    finally:
+        user.stop()
+        user.run("docker ps --all --quiet | xargs -r docker rm --force; docker volume prune --force; docker network prune --force")
+        engine.close()
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    if not 2 <= len(sys.argv) <= 4 or sys.argv[2:3] not in ([], ["machine"], ["hosts"]):
+        sys.exit(__doc__)
+    with tempfile.TemporaryDirectory(prefix="own-application-") as temporary:
+        sys.exit(main(Path(sys.argv[1]).resolve(), (sys.argv[2:3] or ["machine"])[0], Path((sys.argv[3:] or [temporary])[0]).resolve()))
