@@ -35,8 +35,7 @@ internal sealed class ExportStep(ExportPass pass, CancellationToken cancellation
         {
             if (await carry() is not { } differs) return;
             if (differs && pass == ExportPass.Check)
-                Add(Fate.Failed, subject, record, $"{to} does not return what was written. Another grain's state may have the same row: "
-                    + "SQL providers do not record the class, and take the keys '012' and '12' for one. Or another program writes there");
+                Add(Fate.Failed, subject, record, $"{to} does not return what was written. {ProviderWriter.SharedRow}");
             else Add(Fate.Carried, subject, record, to);
             if (differs && pass == ExportPass.Write) Interlocked.Increment(ref _written);
         }

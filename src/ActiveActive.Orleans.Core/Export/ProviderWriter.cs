@@ -11,6 +11,10 @@ namespace ActiveActive.Silo.Export;
 /// <remarks>Methods say whether the row differs. They look at it only from <see cref="ExportPass.Write"/> on.</remarks>
 internal sealed class ProviderWriter(ProviderReader reader)
 {
+    /// <summary>Why a row changes under an export. Whether writing or reading back meets that first is a matter of timing.</summary>
+    public const string SharedRow = "Another grain's state may have the same row: SQL providers do not record the class, and take the "
+        + "keys '012' and '12' for one. Or another program writes there";
+
     private static readonly byte[] ReminderHandle = Encoding.ASCII.GetBytes(nameof(StrongGrainReminder));
 
     /// <exception cref="StateNotKeptException">Plain Orleans would not get it back.</exception>
@@ -121,7 +125,8 @@ internal sealed class ProviderWriter(ProviderReader reader)
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            throw new OutcomeUnknownException($"{row.Place} has failed on '{row.Name}' of {grain}: {error.Message}");
+            var why = error is InconsistentStateException ? $" {SharedRow}" : "";
+            throw new OutcomeUnknownException($"{row.Place} has failed on '{row.Name}' of {grain}: {error.Message}{why}");
         }
     }
 }
