@@ -66,6 +66,7 @@ def on_one_machine(user: User) -> None:
     user.expect("release 2 in EUR")
 
     print(user.type(PAGE, "deploy/activeactive backup --to orders.backup"))
+    user.type(PAGE, "deploy/activeactive backup check orders.backup")
     user.type(PAGE, "docker compose --project-directory deploy down --volumes")
     user.type(PAGE, "docker compose --project-directory deploy up --detach --wait sql-a sql-b etcd-a etcd-b etcd-w")
     print(user.type(PAGE, "deploy/activeactive restore --from orders.backup"))

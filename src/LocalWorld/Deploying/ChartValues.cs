@@ -10,13 +10,14 @@ internal static class ChartValues
     {
         var sites = Sites.Select(site => string.Concat(
             $"  {site}:\n",
-            $"    # An empty database, e.g. Host=sql-{site}.example;Database=orleans;Username=orleans;SSL Mode=VerifyFull;Password=…\n",
+            $"    # An empty database: Host=sql-{site}.example;Database=orleans;Username=orleans;SSL Mode=VerifyFull;Password=$(SQL)\n",
             "    sql: \"\"\n",
-            deployment.Choices.Store == Redis ? $"    # E.g. redis-{site}.example:6379,ssl=true,password=…\n    store: \"\"\n" : "",
+            deployment.Choices.Store == Redis ? $"    # E.g. redis-{site}.example:6379,ssl=true,password=$(STORE)\n    store: \"\"\n" : "",
             deployment.Hub() is { } hub ? $"    # E.g. {{ {HubExample(hub, site)} }}\n    hub: {{}}\n" : ""));
         return $$"""
             # Your values for the chart: {{DeploymentFiles.Hidden}}/chart/values.yaml explains all of them. Then run ./update.
-            # In place of a text with a password, write { secret: NAME, key: KEY }, and create that secret in each site's namespace.
+            # This file is kept in git. So write a password as $(SQL), add env: { SQL: { secret: NAME, key: KEY } }, and create that
+            # secret in each site's namespace.
             sites:
             {{string.Concat(sites)}}arbiter:
               # The members of etcd, in both sites and a third place, e.g. ["https://etcd-a.example:2379", …]
@@ -29,7 +30,6 @@ internal static class ChartValues
     public static string Derived(DeploymentPlan deployment)
     {
         var (name, choices) = (deployment.Name, deployment.Choices);
-        const string Balanced = "{ service: { spec: { type: LoadBalancer } } }";
         var sites = Sites.Select(site => $"""
               {site}:
                 siteLink: ["https://link-{site}.{choices.Domain}:8443"]
@@ -45,14 +45,21 @@ internal static class ChartValues
               replicates: {{Flag(deployment.Hub() is not null)}}
               stateInSql: {{Flag(choices.Store == Postgres)}}
               routesIn: {{(deployment.FrontProgram is null ? "silo" : "front")}}
-              routes: {{Balanced}}
+              routes: &private
+                service:
+                  spec: { type: LoadBalancer }
+                  annotations:
+                    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
+                    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
+                    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
+                    networking.gke.io/load-balancer-type: Internal
             sites:
             {{string.Concat(sites)}}image: { registry: "{{choices.Registry}}", tag: "{{deployment.Tag}}" }
             secrets: { name: {{name}}-silo }
             tls: { enabled: true, gatewaySecret: {{name}}-gateway }
-            silo: { image: {{name}}-silo, replicas: {{choices.Silos}}, siteLink: {{Balanced}} }
+            silo: { image: {{name}}-silo, replicas: {{choices.Silos}}, siteLink: *private }
             front: { image: {{name}}-front, secret: {{name}}-front }
-            gateway: { image: {{name}}-gateway, admin: {{Balanced}} }
+            gateway: { image: {{name}}-gateway, admin: *private }
             groups: { image: {{name}}-operator, count: {{deployment.Application.Groups}} }
             monitoring: { podMonitor: {{Flag(choices.Monitoring)}}, rules: {{Flag(choices.Monitoring)}} }
 
@@ -64,7 +71,7 @@ internal static class ChartValues
     private static string HubExample(string hub, string site) => hub switch
     {
         Kafka => $"BootstrapServers: \"kafka-{site}.example:9092\", SecurityProtocol: Ssl",
-        Redis => $"Protocol: Redis, ConnectionString: \"hub-{site}.example:6379,ssl=true,password=…\"",
+        Redis => $"Protocol: Redis, ConnectionString: \"hub-{site}.example:6379,ssl=true,password=$(HUB)\"",
         _ => $"Namespace: hubs-{site}.servicebus.windows.net, Identity: WorkloadIdentity",
     };
 }

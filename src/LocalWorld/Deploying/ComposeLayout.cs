@@ -173,6 +173,8 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
                 .Append(service).Append(" }\n    depends_on: !reset {}\n");
             if (host is not null) _services.Append("    networks: !reset []\n");
             if (service == "prometheus" && host == "b") _services.Append("    volumes: [\"./secrets/b/prometheus:/secrets:ro\"]\n");
+            // The template takes them from .env, which is kept in git.
+            if (service == "alertmanager") _services.Append("    environment: !reset {}\n    env_file: settings/alerts.env\n");
             _services.Append('\n');
             if (service != "traces") _volumes.Add(service);
         }

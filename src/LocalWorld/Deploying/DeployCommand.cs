@@ -15,7 +15,7 @@ internal sealed class DeployCommand
     { Description = "The silo's project file. Later runs remember it, and every option.", Arity = ArgumentArity.ZeroOrOne };
 
     private readonly Option<string> _to = new("--to")
-    { HelpName = "FOLDER", Description = "The deployment's folder.", DefaultValueFactory = _ => "deploy" };
+    { HelpName = "FOLDER", Description = "The deployment's folder.", DefaultValueFactory = _ => DeploymentPlan.UsualFolder };
 
     private readonly Option<string?> _frontEnd = new("--front-end")
     { HelpName = "PROJECT", Description = "A web application that calls the grains. With 'none', the default, silos get the requests." };
@@ -126,7 +126,7 @@ internal sealed class DeployCommand
         var front = choices.FrontEnd is null ? null
             : await programs.AddFrontEndAsync(Path.GetFullPath(choices.FrontEnd, folder.Root), stop);
         programs.AddOurs();
-        var name = folder.Earlier?.Name ?? DeploymentPlan.NameOf(silo);
+        var name = folder.Earlier?.Name ?? DeploymentPlan.NameOf(silo, Path.GetFileName(folder.Root));
         var deployment = new DeploymentPlan(name, choices, facts, silo, front, programs.Tag());
 
         foreach (var warning in warnings) await output.WriteLineAsync(warning);

@@ -93,9 +93,6 @@ internal static partial class DeploymentFiles
             # The addresses on which the application, and the consoles and dashboards, are published. 0.0.0.0 is every address.
             PUBLISH_ADDRESS={(choices.Target == DeploymentTarget.OneMachine ? "127.0.0.1" : "0.0.0.0")}
             ADMIN_ADDRESS=127.0.0.1
-            # With --monitoring: webhooks for critical alerts, and for all others.
-            ALERT_PAGE_URL=
-            ALERT_TICKET_URL=
 
             """;
         foreach (var kind in deployment.Images().Except(["operator"]))
@@ -104,8 +101,8 @@ internal static partial class DeploymentFiles
                 # Put a value in single quotes if it has a dollar sign. Then run ./update.
 
                 """;
-        files[$"{Hidden}/on-host"] = Templates.Read("application/on-host");
-        files[$"{Hidden}/update-here"] = Templates.Read("application/update-here");
+        foreach (var file in (string[])["on-host", "operator-here", "update-here"])
+            files[$"{Hidden}/{file}"] = Templates.Read($"application/{file}");
         foreach (var file in (string[])["update", "faults/compose"]) files[$"{Hidden}/{file}"] = Templates.Read(file);
         Copy(files, "start", "start");
 
@@ -113,6 +110,7 @@ internal static partial class DeploymentFiles
         foreach (var file in (string[])["services.yml", "tls.yml", "networks.yml"])
             files[$"{Hidden}/{file}"] = Templates.Adapt(Templates.Read(file), values, unused);
         if (!choices.Monitoring) return;
+        files["settings/alerts.env"] = "# Webhooks for critical alerts, and for all others. Then run ./update.\nPAGE_URL=\nTICKET_URL=\n";
         files[$"{Hidden}/monitoring.yml"] = Templates.Adapt(Templates.Read("monitoring.yml"), values, unused);
         foreach (var folder in (string[])["prometheus", "alertmanager", "grafana"]) Copy(files, folder, folder);
         var silos = Sites.SelectMany(site => Enumerable.Range(1, choices.Silos).Select(number => $"silo-{site}-{number}"));

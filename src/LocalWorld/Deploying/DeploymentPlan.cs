@@ -13,6 +13,8 @@ namespace ActiveActive.LocalWorld.Deploying;
 internal sealed partial record DeploymentPlan(
     string Name, DeploymentChoices Choices, ApplicationFacts Application, string SiloProgram, string? FrontProgram, string Tag)
 {
+    public const string UsualFolder = "deploy";
+
     private const int LongestName = 30;
 
     /// <summary>Its hub's kind; null if it needs none.</summary>
@@ -26,12 +28,19 @@ internal sealed partial record DeploymentPlan(
         ? [Choices.Domain!, .. DeploymentChoices.Sites.Select(site => $"admin-{site}.{Choices.Domain}")]
         : Choices.Hosts.Take(2).Append(Choices.Domain).OfType<string>();
 
-    /// <summary>A name that Docker, Helm and DNS all take.</summary>
-    public static string NameOf(string program)
+    /// <summary>A name that Docker, Helm and DNS all take. Another folder is another installation, and must not get its volumes.</summary>
+    /// <param name="program">The silo's assembly.</param>
+    /// <param name="folder">The name of the deployment's folder.</param>
+    public static string NameOf(string program, string folder)
     {
-        var name = NoLetterOrDigit().Replace(Path.GetFileNameWithoutExtension(program).ToLowerInvariant(), "-").Trim('-');
-        if (name is not [>= 'a' and <= 'z', ..]) name = $"app-{name}";
-        return name[..Math.Min(name.Length, LongestName)].TrimEnd('-');
+        var suffix = folder == UsualFolder ? "" : $"-{Shorten(Letters(folder), LongestName / 2)}";
+        var name = Letters(Path.GetFileNameWithoutExtension(program));
+        return Shorten(name is [>= 'a' and <= 'z', ..] ? name : $"app-{name}", LongestName - suffix.Length) + suffix;
+
+        static string Letters(string text) =>
+            NoLetterOrDigit().Replace(text.ToLowerInvariant(), "-").Trim('-') is [_, ..] left ? left : "x";
+
+        static string Shorten(string text, int length) => text[..Math.Min(text.Length, length)].TrimEnd('-');
     }
 
     /// <summary>A text as one value of YAML or a Dockerfile, whatever it has in it.</summary>
@@ -63,6 +72,9 @@ internal sealed partial record DeploymentPlan(
                 + $"change it back. {Anew}";
         if (Choices.Target != earlier.Choices.Target)
             yield return $"the data would stay where it is now: back it up, and restore it in the new place. {Anew}";
+        else if (!Choices.Hosts.SequenceEqual(earlier.Choices.Hosts))
+            yield return $"the arbiter's members know each other as {string.Join(',', earlier.Choices.Hosts)}: give a new host the old "
+                + $"one's address. {Anew}";
         if (Choices.Store != earlier.Choices.Store)
             yield return $"the data is in {earlier.Choices.Store}, and {Choices.Store} would start empty: back it up, and restore it "
                 + $"there. {Anew}";

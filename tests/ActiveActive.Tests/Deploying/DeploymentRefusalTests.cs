@@ -54,10 +54,22 @@ public sealed class DeploymentRefusalTests
         Assert.Single(Deployments.Replicated("kafka").Problems(null, package => package != "ActiveActive.Kafka")),
         StringComparison.Ordinal);
 
+    [Fact]
+    public void Hosts_ThatChange_AreRefusedByName()
+    {
+        var earlier = Deployments.With(choices => choices with { Hosts = Deployments.Hosts });
+        var moved = Deployments.With(choices => choices with { Hosts = [.. Deployments.Hosts[..2], "10.0.4.5"] });
+
+        Assert.Empty(Deployments.With(choices => choices with { Hosts = [.. Deployments.Hosts] }).Problems(earlier, _ => true));
+        Assert.Contains("the old one's address", Assert.Single(moved.Problems(earlier, _ => true)), StringComparison.Ordinal);
+    }
+
     [Theory]
-    [InlineData("Contoso.Orders.Silo.dll", "contoso-orders-silo")]
-    [InlineData("3D Druck_Müller.dll", "app-3d-druck-m-ller")]
-    [InlineData("商店.dll", "app")]
-    [InlineData("A23456789.123456789.123456789.1.dll", "a23456789-123456789-123456789")]
-    public void Name_OfAnyAssembly_FitsDockerAndHelm(string program, string name) => Assert.Equal(name, DeploymentPlan.NameOf(program));
+    [InlineData("Contoso.Orders.Silo.dll", "deploy", "contoso-orders-silo")]
+    [InlineData("3D Druck_Müller.dll", "deploy", "app-3d-druck-m-ller")]
+    [InlineData("商店.dll", "deploy", "x")]
+    [InlineData("A23456789.123456789.123456789.1.dll", "deploy", "a23456789-123456789-123456789")]
+    [InlineData("A23456789.123456789.123456789.1.dll", "My Trial", "a23456789-123456789-1-my-trial")]
+    public void Name_OfAnyAssemblyAndFolder_FitsDockerAndHelm(string program, string folder, string name) =>
+        Assert.Equal(name, DeploymentPlan.NameOf(program, folder));
 }

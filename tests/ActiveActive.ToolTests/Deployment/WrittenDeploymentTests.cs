@@ -96,6 +96,19 @@ public sealed class WrittenDeploymentTests
         Assert.Equal((code, code != 0), (exit, error.Contains(target, StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("--to /var/backups/a.backup")]
+    [InlineData("--to=../a.backup")]
+    public async Task Backup_ToAFileThatWouldGoWithItsContainer_IsRefused(string target)
+    {
+        Tool.Require("sh", "dash");
+        var (exit, _, error) = await Tool.RunAsync(
+            new ProcessStartInfo("sh", [$"{Architecture.Repository.Root}/deploy/application/operator-here", "backup", .. target.Split(' ')])
+            { WorkingDirectory = TestFolder.Create() });
+
+        Assert.Equal((2, true), (exit, error.Contains("a.backup' is outside the folder", StringComparison.Ordinal)));
+    }
+
     private static IEnumerable<ComposeService> Named(ComposeFile file, string start) =>
         file.Services.Values.Where(service => service.Name.StartsWith(start, StringComparison.Ordinal));
 
