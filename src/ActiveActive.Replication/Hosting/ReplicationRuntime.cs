@@ -272,9 +272,11 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         var (started, joining) = (Time.GetTimestamp(), new SlowStart(Silo, _options.SlowStart));
         await using var updates = _membership.MembershipUpdates.GetAsyncEnumerator(_stopping.Token);
         var next = updates.MoveNextAsync().AsTask();
+        var now = TimeSpan.Zero;
         while (true)
         {
-            if (joining.UntilNextStep(Time.GetElapsedTime(started)) is not { } wait
+            // From the map's own time: a timer may fire early, and a step that has passed since would never be taken.
+            if (joining.UntilNextStep(now) is not { } wait
                 || await Task.WhenAny(next, Task.Delay(wait, Time, _stopping.Token)) == next
                 || _stopping.IsCancellationRequested)
             {
@@ -285,7 +287,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
                 next = updates.MoveNextAsync().AsTask();
             }
 
-            var now = Time.GetElapsedTime(started);
+            now = Time.GetElapsedTime(started);
             var map = PartitionMap.Of([.. _active.Keys], HubPartitions(Site), silo => joining.ShareOf(silo, now), Keys.Count);
             if (!map.IsDealtAs(_map)) Volatile.Write(ref _dealtAt, Time.GetTimestamp());
             _map = map;
