@@ -105,7 +105,12 @@ internal sealed record GatewaySettings
         problems.ThrowIfAny();
         return parsed! with
         {
-            Dns = names, Drills = made, Tls = certificates, Operators = operators, Application = servers, Warnings = problems.Warnings,
+            Dns = names,
+            Drills = made,
+            Tls = certificates,
+            Operators = operators,
+            Application = servers,
+            Warnings = problems.Warnings,
         };
     }
 }

@@ -86,7 +86,8 @@ internal sealed class ExportRoutes(
             routes[(false, state.Name)] = (shared.Contains(state) ? Declared(grain, subject, state) : new(subject)
             {
                 Refusal = "it was shared and no longer is, so its provider may have newer data: share it again to export it",
-            }) with { IsJournal = state.IsJournal };
+            }) with
+            { IsJournal = state.IsJournal };
         }
 
         var taken = DeclaredState.Of(grain).Select(state => (state.Provider, state.Name)).ToHashSet();
@@ -126,7 +127,8 @@ internal sealed class ExportRoutes(
             && StandInJournals.StoredTypesOf(grain).ToArray() is [var events, var latest])
             return To(subject, state.Provider, state.Name, journals is StandInJournals { KeepsEvents: true } ? events : latest) with
             {
-                Codec = forms, Event = events.GenericTypeArguments[0],
+                Codec = forms,
+                Event = events.GenericTypeArguments[0],
             };
         return new(subject) { Refusal = "its log-consistency provider is neither Orleans' LogStorage nor its StateStorage" };
     }
@@ -135,7 +137,8 @@ internal sealed class ExportRoutes(
     {
         var route = To(subject, provider, storedAs, parameter.ParameterType.GenericTypeArguments[0]) with
         {
-            Parameter = parameter, Codec = codec is JsonStrongStateCodec json ? json.After(provider) : codec,
+            Parameter = parameter,
+            Codec = codec is JsonStrongStateCodec json ? json.After(provider) : codec,
         };
         return StrongGrainClass.FormOf(parameter) == StrongStateForm.Transactional ? Transactional(route, provider) : route;
     }
