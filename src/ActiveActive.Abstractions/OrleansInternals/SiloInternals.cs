@@ -2,6 +2,7 @@ using System.Collections;
 using System.Linq.Expressions;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.GrainDirectory;
 using Orleans.Versions.Compatibility;
 using static ActiveActive.OrleansMembers;
 
@@ -52,6 +53,17 @@ internal static class SiloInternals
         Field(TypeOf("Runtime", "Runtime.GrainDirectory.CachedGrainLocator"), "cache"),
     ];
 
+    private static Type Locators => field ??= TypeOf("Runtime", "Runtime.GrainDirectory.GrainLocatorResolver");
+
+    private static Func<object, IDictionary<GrainType, IGrainLocator>> ChosenLocators =>
+        field ??= Getter<IDictionary<GrainType, IGrainLocator>>(Locators, "resolvedLocators");
+
+    private static FieldInfo ChooseLocator =>
+        Field(Locators, "getLocatorInternal") is var choose && choose.FieldType == typeof(Func<GrainType, IGrainLocator>)
+            ? choose : throw Changed("how it chooses a grain's directory");
+
+    private static MethodInfo FindTarget => field ??= Method(TypeOf("Runtime", "Runtime.ActivationDirectory"), "FindTarget", 1);
+
     private static FieldInfo GrainOfReminder => field ??= Field(TypeOf("Reminders", "ReminderData"), nameof(GrainId));
 
     private static (MethodInfo Get, MethodInfo Set) Status =>
@@ -72,6 +84,21 @@ internal static class SiloInternals
     /// <summary>The <c>IGrainDirectoryCache</c> of Orleans' own directory, and that of all others.</summary>
     public static IEnumerable<object?> AddressCaches(IServiceProvider silo) =>
         Caches.Select(cache => cache.GetValue(silo.GetRequiredService(cache.DeclaringType!)));
+
+    /// <summary>Through what a silo asks the directory of each grain type.</summary>
+    public static Func<GrainType, IGrainLocator> LocatorsOf(IServiceProvider silo) =>
+        (Func<GrainType, IGrainLocator>)ChooseLocator.GetValue(silo.GetRequiredService(Locators))!;
+
+    public static void ReplaceLocators(IServiceProvider silo, Func<GrainType, IGrainLocator> locators)
+    {
+        var resolver = silo.GetRequiredService(Locators);
+        ChooseLocator.SetValue(resolver, locators);
+        ChosenLocators(resolver).Clear();
+    }
+
+    /// <summary>Finds a grain's activation in a silo, also one that is beginning or ending.</summary>
+    public static Func<GrainId, IGrainContext?> ActivationsOf(IServiceProvider silo) =>
+        FindTarget.CreateDelegate<Func<GrainId, IGrainContext?>>(silo.GetRequiredService(FindTarget.DeclaringType!));
 
     /// <summary>How many unanswered grain calls were sent to another silo, wherever that has passed them on to.</summary>
     public static int CountCalls(IServiceProvider silo, SiloAddress to) =>

@@ -102,6 +102,39 @@ public sealed class LeavingGuestTests
     }
 
     [Fact]
+    public async Task Stop_WhileTheDirectoryHasEndedActivationsThere_FailsNoCall()
+    {
+        var (asked, called) = (new Signal(), new Signal());
+        await using var sites = await GuestSites.StartAsync(silo => silo.AddIncomingFault(async call =>
+        {
+            if (call.MethodName == nameof(IDeploymentService.CountCallsAsync))
+            {
+                asked.TrySetResult();
+                await called.WaitAsync();
+            }
+
+            await call.Invoke();
+        }).Configure<StrongStateOptions>(o => o.HandOverTimeout = TimeSpan.FromMinutes(3)));
+        var (grains, stopping) = (sites.Get<IGrainFactory>(sites.Holder), sites.AddressOf(sites.Guest));
+        var directory = SiloInternals.LocatorsOf(sites.Sites.A.ServicesOf(sites.Holder));
+        // So many that each silo keeps some of their entries.
+        var scripts = Enumerable.Range(0, 20).Select(key => grains.Script<Declared>($"{key}")).ToArray();
+        foreach (var id in scripts.Select(script => script.Grain.GetGrainId()))
+            await directory(id.Type).Register(new() { GrainId = id, SiloAddress = stopping, ActivationId = ActivationId.NewId() }, null);
+        var stop = sites.Sites.A.StopSiloAsync(sites.Guest, TestContext.Current.CancellationToken);
+        await asked.WaitAsync();
+
+        var heard = new Signal();
+        await scripts[0].SendAsync(_ => Task.FromResult(heard.TrySetResult()));
+        var answers = await Task.WhenAll(scripts[1..].Select(script => script.AskAsync(g => g.IncrementAsync())));
+        await heard.WaitAsync();
+        called.SetResult();
+
+        Assert.All(answers, answer => Assert.Equal("1", answer));
+        await stop;
+    }
+
+    [Fact]
     public async Task Stop_OfASiloThatHasPassedACallOn_WaitsForItsAnswer()
     {
         var (asked, begun, counted) = (new Signal(), new Signal(), new Signal());

@@ -209,6 +209,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
+        StoppingLocator.Install(_services);
         if (!cancellationToken.IsCancellationRequested) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         if (_loops is not null) await _loops.ConfigureAwait(false);
