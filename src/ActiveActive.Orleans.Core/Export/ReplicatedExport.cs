@@ -69,8 +69,8 @@ internal sealed class ReplicatedExport(
             return (await _runtime!.Store.ReadVersionAsync(key, step.Stopping)).Version == 0
                 ? null : throw new StateNotKeptException(route.Refusal!);
         if (await ReadAsync(route, key) is not { } value) return null;
-        // It would replace a row whose data it lacks. After a first export, what a later site finds there is no longer imported.
-        if (former.WereExported ? !HasImported(value) : !former.Sites.All(site => MergedClass.IsImported(value, site)))
+        // It would replace a row whose data it lacks.
+        if (!former.Sites.All(site => MergedClass.IsImported(value, site)))
         {
             if (step.Pass != ExportPass.Prepare)
             {

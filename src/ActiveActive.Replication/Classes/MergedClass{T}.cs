@@ -121,8 +121,10 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     /// <param name="format">The newest that may be written.</param>
     public MergedValue Import(MergedValue now, IReadOnlyList<(SiteId Site, T? State)> found, MutationContext mutation, ClassFormat format)
     {
-        var (delta, done) = (MergedClass.NoteImports(now, found.Select(site => site.Site), mutation), new List<ClassSnapshot>());
-        foreach (var (_, state) in found.Where(site => site.State is not null && !MergedClass.IsImported(now, site.Site)))
+        var delta = MergedClass.NoteImports(now, found.Select(site => site.Site), mutation);
+        var byImported = found.Where(site => site.State is not null).ToLookup(site => MergedClass.IsImported(now, site.Site));
+        var done = byImported[true].Select(site => Picture(site.State!)).ToList();
+        foreach (var (_, state) in byImported[false])
         {
             // Both sites may have read the same database.
             var former = Picture(state!);

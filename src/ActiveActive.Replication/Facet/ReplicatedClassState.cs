@@ -138,9 +138,15 @@ internal sealed class ReplicatedClassState<T>(
         // A grain that was imported before a site came has what all sites shared.
         var isFirst = missing.Length == sites.Count;
         foreach (var site in missing)
-            // After an export a new site finds this very state in the database, which would add up with itself.
-            found.Add((site, !isFirst && former.WereExported ? null
-                : await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
+            found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
+        if (!isFirst && former.WereExported && found.Exists(f => f.State is not null))
+        {
+            // A new site may find this very state in the database, which would add up with itself. The others' rows tell, if any is left.
+            var others = sites.Except(missing).Where(former.IsAsked).ToArray();
+            if (others is []) found = [.. missing.Select(site => (site, default(T)))];
+            foreach (var site in others) found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: false)));
+        }
+
         // Nothing is stored for a grain that was only read.
         if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
         else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));

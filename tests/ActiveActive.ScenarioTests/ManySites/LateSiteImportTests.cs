@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using ActiveActive.Testing;
 using ActiveActive.Tests.Sharing;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
 using static ActiveActive.Tests.ManySites.SiteFixture;
 
 namespace ActiveActive.Tests.ManySites;
@@ -23,23 +25,48 @@ public sealed class LateSiteImportTests
         options.Settings["Sharing:Default"] = "Strong";
         // The site that sorts first is the one whose import includes the shared state.
         await using var sites = await TestSites.StartAsync(["b", "c"], later: ["a"], Configure, options, Stop);
-        var (a, b, c) = (sites["a"], sites["b"], sites["c"]);
+        var (b, c) = (sites["b"], sites["c"]);
         Assert.Equal(1, await VisitAsync(b));
         _release = typeof(ReplicatedVisits);
         await RestartAsync(sites, [b, c]);
         Assert.Equal(2, await VisitAsync(b));
 
-        await RestartAsync(sites, sites.All);
-        await a.StartAsync(Stop);
-        foreach (var site in sites.All) await site.InSyncAsync("abc");
-        await Until.TrueAsync("site b to list site a", () => b.Services.GetRequiredService<ISiteList>().HasIncluded(a.Id));
-        await b.Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+        await AddSiteAsync(sites);
 
         Assert.Equal(3, await VisitAsync(b));
         Assert.Equal([("a", false), ("b", true), ("c", false)], _imports.Distinct().Order());
     }
 
-    private static Task<int> VisitAsync(TestSite site) => site.Grains.GetGrain<IVisits>(GrainId.Create(OneType, "x")).AddAsync();
+    [Fact]
+    public async Task ReplicatedState_WasExportedBeforeASiteCame_ImportsOnlyWhatIsThatSitesOwn()
+    {
+        _release = typeof(ReplicatedVisits);
+        await using var sites = await TestSites.StartAsync(["b", "c"], later: ["a"], Configure, Options(), Stop);
+        var (a, b) = (sites["a"], sites["b"]);
+        await Task.WhenAll(VisitAsync(b, "exported"), VisitAsync(b, "own"));
+        await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Draining, Stop);
+        await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Over, Stop);
+
+        await AddSiteAsync(sites);
+        foreach (var (site, key, count) in new[] { (b, "exported", 1), (b, "own", 1), (a, "exported", 1), (a, "own", 10) })
+            await site.Services.GetRequiredKeyedService<IGrainStorage>("db")
+                .WriteStateAsync("visits", GrainId.Create(OneType, key), new GrainState<VisitCount>(new() { Count = count }), Stop);
+
+        Assert.Equal((2, 12), (await VisitAsync(b, "exported"), await VisitAsync(b, "own")));
+    }
+
+    private static Task<int> VisitAsync(TestSite site, string key = "x") =>
+        site.Grains.GetGrain<IVisits>(GrainId.Create(OneType, key)).AddAsync();
+
+    private static async Task AddSiteAsync(TestSites sites)
+    {
+        var (a, b) = (sites["a"], sites["b"]);
+        await RestartAsync(sites, sites.All);
+        await a.StartAsync(Stop);
+        foreach (var site in sites.All) await site.InSyncAsync("abc");
+        await Until.TrueAsync("site b to list site a", () => b.Services.GetRequiredService<ISiteList>().HasIncluded(a.Id));
+        await b.Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+    }
 
     private static async Task RestartAsync(TestSites sites, IReadOnlyList<TestSite> known)
     {
@@ -61,6 +88,8 @@ public sealed class LateSiteImportTests
     private sealed class Watched(IFormerStates former, ConcurrentQueue<(string, bool)> imports) : IFormerStates
     {
         public IReadOnlyList<SiteId> Sites => former.Sites;
+
+        public bool WereExported => former.WereExported;
 
         public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class
         {
