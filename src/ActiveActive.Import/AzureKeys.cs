@@ -21,6 +21,10 @@ internal sealed class AzureKeys(
             _ => null,
         };
 
+    public Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state) =>
+        storage is AzureTableGrainStorage && tables.Get(name) is var table
+            ? grain => $"{table.TableServiceClient?.AccountName}\n{table.TableName}\n{Clean(state)}\n{Clean($"{grain}")}" : null;
+
     private static async IAsyncEnumerable<StoredKey> ListBlobsAsync(
         AzureBlobStorageOptions options, string before, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -49,7 +53,7 @@ internal sealed class AzureKeys(
             var key = entity.PartitionKey[from.Length..];
             yield return new StoredKey(key, !key.Contains('_', StringComparison.Ordinal));
         }
-
-        static string Clean(string text) => string.Concat(text.Select(c => c is '/' or '\\' or '#' or '?' ? '_' : c));
     }
+
+    private static string Clean(string text) => string.Concat(text.Select(c => c is '/' or '\\' or '#' or '?' ? '_' : c));
 }

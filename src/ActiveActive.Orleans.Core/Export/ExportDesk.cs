@@ -9,8 +9,9 @@ namespace ActiveActive.Silo.Export;
 /// keeps no progress, since a row that has the data already is not written again. Thread-safe.
 /// </summary>
 internal sealed class ExportDesk(
-    StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, StrongStateRuntime runtime,
-    IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses)
+    StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, OldRows oldRows,
+    StrongStateRuntime runtime, IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses,
+    PauseCopy copy)
 {
     /// <summary>Some providers insert a row twice if two writers find none.</summary>
     private readonly ConcurrentDictionary<(string Kind, int Part), SemaphoreSlim> _turns = new();
@@ -18,6 +19,7 @@ internal sealed class ExportDesk(
     private Dictionary<string, int> Parts => new()
     {
         ["strong"] = runtime.Groups, ["replicated"] = replicated.Partitions, ["reminders"] = reminders.Ranges, ["site"] = 1,
+        ["rows"] = oldRows.States,
     };
 
     private PauseRecord Pause => runtime.Engine.Export.Known;
@@ -33,7 +35,7 @@ internal sealed class ExportDesk(
     }
 
     /// <summary>Has every silo of the site read the pause, and deactivate the application's grains during one.</summary>
-    public async Task<SiteSweep> SweepAsync()
+    public async Task<SiteSweep> SweepAsync(CancellationToken cancellationToken)
     {
         // One that is joining has no grains yet, and may have died at it long ago.
         var members = silos.GetApproximateSiloStatuses().Where(silo => silo.Value is not (SiloStatus.Dead or SiloStatus.Joining)).ToArray();
@@ -41,6 +43,7 @@ internal sealed class ExportDesk(
             members.Where(silo => silo.Value == SiloStatus.Active).Select(silo => pauses.At(silo.Key).SweepAsync()));
         var active = all.Sum(silo => (long)silo.Active);
         var waitsFor = members.Any(silo => silo.Value != SiloStatus.Active) ? $"a silo of site {link.Site} is stopping"
+            : !await copy.TryRefreshAsync(cancellationToken) ? $"the store of site {link.Site} has not recorded the pause"
             : active == 0 && runtime.Engine.Export.IsOn ? await replicated.FindUnsettledAsync() : null;
         return new(
             [.. all.Select(silo => silo.Pause.Revision).Distinct()], active, all.Sum(silo => silo.Begun),
@@ -49,9 +52,10 @@ internal sealed class ExportDesk(
 
     /// <summary>Does one page of a part.</summary>
     /// <exception cref="ActiveActiveException">The page cannot be read; safe to repeat.</exception>
-    public async Task<StepReport> StepAsync(string pass, string kind, int part, string? after, CancellationToken cancellationToken)
+    public async Task<StepReport> StepAsync(
+        string pass, string kind, int part, string? after, HashSet<ulong> disputed, CancellationToken cancellationToken)
     {
-        var step = new ExportStep(Parse("pass", pass, Enum.GetValues<ExportPass>()), cancellationToken);
+        var step = new ExportStep(Parse("pass", pass, Enum.GetValues<ExportPass>()), disputed, cancellationToken);
         if (part < 0 || part >= Parts.GetValueOrDefault(kind))
             throw new InvalidRequestException("part", $"there is no part {part} of '{kind}'.");
         if (step.UsesProviders && Pause.Stage != ExportStage.Closed)
@@ -65,6 +69,7 @@ internal sealed class ExportDesk(
                 "strong" => strong.RunAsync(step, part, after),
                 "replicated" => replicated.RunAsync(step, part, after),
                 "reminders" => reminders.RemoveStaleAsync(step, part),
+                "rows" => oldRows.NameAsync(step, part),
                 _ => leftovers.NameAsync(step),
             }));
         }

@@ -1,11 +1,15 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Silo.Import;
+using Microsoft.AspNetCore.Mvc;
 
 namespace ActiveActive.Silo.Export;
 
 /// <summary><c>/export</c> on the operations listener, for <c>operator export</c>; requires the key.</summary>
 internal static class ExportHosting
 {
+    /// <summary>Fifty million disputed rows of one state.</summary>
+    private const long MostRequestBytes = 1L << 30;
+
     public static void AddTo(IServiceCollection services) =>
         services.AddSingleton<ExportDesk>(Compose).AddSingleton(new OperatorsPage(Map));
 
@@ -17,7 +21,7 @@ internal static class ExportHosting
         var (routes, writer) = (Make<ExportRoutes>(), Make<ProviderWriter>());
         var (replicated, reminders) = (Make<ReplicatedExport>(routes, writer), Make<ReminderExport>(routes));
         var strong = Make<StrongExport>(routes, writer, replicated, reminders, Make<StreamExport>(routes, writer));
-        return Make<ExportDesk>(strong, replicated, reminders, Make<SiteLeftovers>(routes));
+        return Make<ExportDesk>(strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes));
 
         T Make<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(services, parts);
     }
@@ -28,9 +32,12 @@ internal static class ExportHosting
         var (export, services) = (pages.MapGroup("/export").AddEndpointFilter(ImportPages.TellFailureAsync), pages.ServiceProvider);
         export.MapGet("", () => Desk().Describe());
         export.MapPut("/pause/{stage}", (string stage, CancellationToken stop) => Desk().PauseAsync(stage, stop));
-        export.MapPost("/sweep", () => Desk().SweepAsync());
-        export.MapPost("/{pass}/{kind}/{part:int}", (string pass, string kind, int part, string? after, CancellationToken stop) =>
-            Desk().StepAsync(pass, kind, part, after, stop));
+        export.MapPost("/sweep", (CancellationToken stop) => Desk().SweepAsync(stop));
+        export.MapPost(
+                "/{pass}/{kind}/{part:int}",
+                (string pass, string kind, int part, string? after, [FromBody] HashSet<ulong> disputed, CancellationToken stop) =>
+                    Desk().StepAsync(pass, kind, part, after, disputed, stop))
+            .WithMetadata(new RequestSizeLimitAttribute(MostRequestBytes));
 
         ExportDesk Desk() => services.GetRequiredService<ExportDesk>();
     }

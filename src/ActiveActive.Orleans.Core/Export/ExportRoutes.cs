@@ -14,15 +14,19 @@ namespace ActiveActive.Silo.Export;
 /// <summary>Finds where plain Orleans will look for each state, or why it cannot be put there. Thread-safe.</summary>
 internal sealed class ExportRoutes(
     GrainClassMap classes, SiteProviders providers, ProviderReader reader, Registrations registered, IStrongStateCodec codec,
-    IServiceProvider services)
+    StoredKeys stored, IServiceProvider services)
 {
-    private const string NoImport = "it has no provider: add one, and name it in the attribute's ImportFrom, even if it is empty";
+    private const string NoImport = "it has no provider: add one with an empty database, and name it in the attribute's ImportFrom";
 
     private readonly ConcurrentDictionary<Type, Dictionary<(bool IsReplicated, string State), ExportRoute>> _routes = new();
 
     /// <summary>Whether a grain belongs to Orleans, to this platform or to its drills.</summary>
     public bool IsOurs(GrainType type) =>
         ClassOf(type) is { } found ? GrainSharing.IsOfRuntime(found) : $"{type}".StartsWith("aa.", StringComparison.Ordinal);
+
+    /// <summary>The routes of the states that a class declares.</summary>
+    public IReadOnlyDictionary<(bool IsReplicated, string State), ExportRoute> Of(Type grain, GrainType type) =>
+        _routes.GetOrAdd(grain, found => RoutesOf(found, SharedReminders.TypeOf(type)));
 
     /// <summary>The route of a stored state; null for a page or a snapshot of a journal, which its head stands for.</summary>
     public ExportRoute? Find(GrainType type, string state, bool isReplicated)
@@ -32,7 +36,7 @@ internal sealed class ExportRoutes(
             {
                 Refusal = "this silo has no grain class of that type: deploy the class again, unless its data is no longer needed",
             };
-        var routes = _routes.GetOrAdd(grain, found => RoutesOf(found, SharedReminders.TypeOf(type)));
+        var routes = Of(grain, type);
         if (routes.TryGetValue((isReplicated, state), out var route)) return route;
         return state.LastIndexOf('#') is > 0 and var end && routes.GetValueOrDefault((false, state[..end]))?.IsJournal == true ? null
             : new($"{SharedReminders.TypeOf(type)}, undeclared states")
@@ -56,11 +60,15 @@ internal sealed class ExportRoutes(
                     _ => "is not registered",
                 } + ": register a database under that name",
             };
+        if (StoredKeys.LacksPackage(storage))
+            return new(subject) { Refusal = $"the rows of the provider '{provider}' cannot be checked: add the package {Packages.Import}" };
         var serializer = SiteProviders.SerializerOf(storage);
         return new(subject)
         {
-            Row = new(provider, storage, storedAs, type, serializer is StateSerializer ours ? new(services, ours.Plain)
-                : providers.FormsOf(provider)),
+            Row = new(
+                provider, storage, storedAs, type,
+                serializer is StateSerializer ours ? new(services, ours.Plain) : providers.FormsOf(provider),
+                stored.RowsOf(storage, provider, storedAs)),
         };
     }
 
@@ -175,15 +183,4 @@ internal sealed record ExportRoute(string Subject)
 
     /// <summary>The state that imports this one, and is the newer once it has.</summary>
     public IImportedState? Successor { get; init; }
-}
-
-/// <summary>A state as plain Orleans stores it.</summary>
-/// <param name="Provider">The provider's name.</param>
-/// <param name="Storage">The provider.</param>
-/// <param name="Name">The state's name there.</param>
-/// <param name="Type">Its class.</param>
-/// <param name="Forms">Serializes as the provider does, if that is known.</param>
-internal sealed record ProviderRow(string Provider, IGrainStorage Storage, string Name, Type Type, StorageForms Forms)
-{
-    public string Place => $"the provider '{Provider}'";
 }

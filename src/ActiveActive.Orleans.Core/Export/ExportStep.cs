@@ -1,7 +1,10 @@
 namespace ActiveActive.Silo.Export;
 
 /// <summary>Counts what becomes of the records of one page. Thread-safe.</summary>
-internal sealed class ExportStep(ExportPass pass, CancellationToken cancellationToken)
+/// <param name="pass">The walk.</param>
+/// <param name="disputed">The rows that an earlier walk has found with several states, or with none.</param>
+/// <param name="cancellationToken">Ends the page.</param>
+internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, CancellationToken cancellationToken)
 {
     /// <summary>The command asks for four pages at once, and a provider's pool of connections has to serve them all.</summary>
     private const int AtOnce = 8;
@@ -11,6 +14,8 @@ internal sealed class ExportStep(ExportPass pass, CancellationToken cancellation
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(Fate, string), ExportLine> _lines = [];
+    private readonly List<RowClaim> _claims = [];
+    private readonly List<ulong> _found = [];
     private int _written;
 
     public ExportPass Pass => pass;
@@ -49,6 +54,28 @@ internal sealed class ExportStep(ExportPass pass, CancellationToken cancellation
         }
     }
 
+    /// <summary>Notes the row that a state needs. Only the command sees all pages, and so whether another needs it too.</summary>
+    /// <exception cref="StateNotKeptException">Another does.</exception>
+    public void Claim(ProviderRow row, GrainId grain)
+    {
+        var claim = row.ClaimOf(grain);
+        if (disputed.Contains(claim.Row))
+            throw new StateNotKeptException(
+                $"{row.Place} has one row for this and another grain's '{row.Name}': give each class a database of its own, or "
+                + "register a provider that tells their keys apart");
+        if (!UsesProviders)
+            lock (_gate) _claims.Add(claim);
+    }
+
+    /// <summary>Notes a row that a provider has.</summary>
+    /// <returns>Whether no state has claimed it.</returns>
+    public bool Find(ProviderRow row, GrainId grain)
+    {
+        var found = row.ClaimOf(grain).Row;
+        lock (_gate) _found.Add(found);
+        return disputed.Contains(found);
+    }
+
     /// <summary>Names what cannot be carried, with the remedy.</summary>
     public void Leave(string subject, object record, string reason, long count = 1) => Add(Fate.Left, subject, record, reason, count);
 
@@ -57,7 +84,7 @@ internal sealed class ExportStep(ExportPass pass, CancellationToken cancellation
 
     public StepReport Report(string? next)
     {
-        lock (_gate) return new(next, _written, [.. _lines.Values]);
+        lock (_gate) return new(next, _written, [.. _lines.Values], _claims, _found);
     }
 
     private void Add(Fate fate, string subject, object record, string detail, long count = 1)
@@ -98,7 +125,10 @@ internal enum ExportPass
 /// <param name="Next">Where the next begins; null after the last.</param>
 /// <param name="Written">How many rows were written or removed.</param>
 /// <param name="Lines">Its records.</param>
-internal sealed record StepReport(string? Next, int Written, IReadOnlyList<ExportLine> Lines);
+/// <param name="Claims">The rows that they need.</param>
+/// <param name="Found">Rows that a provider has, and that some state must claim.</param>
+internal sealed record StepReport(
+    string? Next, int Written, IReadOnlyList<ExportLine> Lines, IReadOnlyList<RowClaim> Claims, IReadOnlyList<ulong> Found);
 
 /// <summary>Records of one kind and fate.</summary>
 /// <param name="Fate"><c>carried</c>, <c>pending</c>, <c>left</c> or <c>failed</c>.</param>

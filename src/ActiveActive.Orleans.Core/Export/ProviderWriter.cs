@@ -12,8 +12,7 @@ namespace ActiveActive.Silo.Export;
 internal sealed class ProviderWriter(ProviderReader reader)
 {
     /// <summary>Why a row changes under an export. Whether writing or reading back meets that first is a matter of timing.</summary>
-    public const string SharedRow = "Another grain's state may have the same row: SQL providers do not record the class, and take the "
-        + "keys '012' and '12' for one. Or another program writes there";
+    public const string SharedRow = "Another grain's state may have the same row, or another program writes there";
 
     private static readonly byte[] ReminderHandle = Encoding.ASCII.GetBytes(nameof(StrongGrainReminder));
 
@@ -46,6 +45,7 @@ internal sealed class ProviderWriter(ProviderReader reader)
     /// <summary>Writes a function of what the row has, which may be nothing.</summary>
     public async Task<bool?> ChangeAsync<T>(ExportStep step, ProviderRow row, GrainId grain, Func<T?, T> change)
     {
+        step.Claim(row, grain);
         if (!step.UsesProviders) return false;
         var plain = PlainPass.Begin();
         reader.BeginDirectUse(typeof(T));
@@ -60,6 +60,7 @@ internal sealed class ProviderWriter(ProviderReader reader)
     /// <summary>Clears the row, or the state from before the import would come back.</summary>
     public async Task<bool?> ClearAsync<T>(ExportStep step, ProviderRow row, GrainId grain)
     {
+        step.Claim(row, grain);
         if (!step.UsesProviders) return false;
         PlainPass.Begin();
         reader.BeginDirectUse(typeof(T));

@@ -150,6 +150,7 @@ internal static class SiloSetup
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HookCheck>();
         if (settings.Arbiter.Kind.Length > 0) PeerSubscribers.AddTo(silo.Services);
         if (settings.Arbiter.Kind.Length > 0) SharingAgreement.AddTo(silo.Services);
+        if (settings.Arbiter.Kind.Length > 0) Export.PauseCopy.AddTo(silo.Services);
     }
 }
 

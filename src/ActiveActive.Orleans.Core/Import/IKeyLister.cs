@@ -11,6 +11,9 @@ internal interface IKeyLister
 
     /// <summary>Identifies a relational database, regardless of the storage's name; null for any other storage.</summary>
     object? DatabaseOf(IGrainStorage? storage, string name) => null;
+
+    /// <summary>Names the row of each grain's state in a storage that may keep one for several; null for any other storage.</summary>
+    Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state) => null;
 }
 
 /// <param name="Storage">Name of the storage.</param>

@@ -25,12 +25,19 @@ internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers
     public object? DatabaseOf(IGrainStorage? storage, string name) => listers
         .Select(lister => lister.DatabaseOf((storage as MovingStorage)?.Own ?? storage, name)).FirstOrDefault(place => place is not null);
 
+    /// <inheritdoc cref="IKeyLister.RowsOf"/>
+    public Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state) =>
+        listers.Select(lister => lister.RowsOf(storage, name, state)).FirstOrDefault(rows => rows is not null);
+
     public static InvalidRequestException Silent(string storage) =>
         new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");
 
-    private static string Lacking(IGrainStorage storage) =>
+    /// <summary>Whether a storage has a lister that this silo lacks.</summary>
+    public static bool LacksPackage(IGrainStorage storage) =>
         storage.GetType().Assembly.GetName().Name is "Orleans.Persistence.AdoNet" or "Orleans.Persistence.AzureStorage"
-        && !SiloPackages.Has(Packages.Import) ? $" without the package {Packages.Import}" : "";
+        && !SiloPackages.Has(Packages.Import);
+
+    private static string Lacking(IGrainStorage storage) => LacksPackage(storage) ? $" without the package {Packages.Import}" : "";
 }
 
 /// <summary>Key of a grain that has state in a storage.</summary>

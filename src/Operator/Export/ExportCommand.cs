@@ -61,7 +61,7 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
 
             sites.RequireAll();
             if (!parsed.GetValue(_plan)) return await ExportAsync(screen, sites, parsed.GetValue(_partial), stop).ConfigureAwait(false);
-            var plan = await sites.WalkAsync("plan", "planning", stop).ConfigureAwait(false);
+            var plan = await sites.PlanAsync("plan", "planning", stop).ConfigureAwait(false);
             var blocks = plan.Blocks(parsed.GetValue(_partial), mayResolve: true);
             return End(screen, plan, blocks, "This is only the plan: nothing was changed.");
         }
@@ -75,12 +75,12 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
     {
         const string Refused = "Nothing was written. Follow the remedies above, or go on without that data: --partial.";
         // An application that cannot be exported is not paused for it.
-        var plan = await sites.WalkAsync(sites.WasPaused ? "plan" : "prepare", "planning", stop).ConfigureAwait(false);
+        var plan = await sites.PlanAsync(sites.WasPaused ? "plan" : "prepare", "planning", stop).ConfigureAwait(false);
         if (plan.Blocks(isPartial, mayResolve: true))
             return End(screen, plan, isFailure: true, sites.WasPaused ? $"{Refused} {StaysPaused}" : Refused);
         screen.Line("pausing the application; until 'operator export --cancel' it stays paused, even if this command is interrupted");
         var unsaved = await sites.PauseAsync(isPartial, stop).ConfigureAwait(false);
-        plan = await sites.WalkAsync("plan", "planning again", stop).ConfigureAwait(false);
+        plan = await sites.PlanAsync("plan", "planning again", stop).ConfigureAwait(false);
         if (unsaved is not null) plan.Add("all", unsaved);
         if (plan.Blocks(isPartial))
         {

@@ -24,10 +24,12 @@ internal sealed class ExportTally
 
     internal IEnumerable<ExportLine> Trouble => Lines.Where(line => !line.IsCarried);
 
+    internal bool HasFailed => Trouble.Any(line => line.Fate == ExportLine.Failed);
+
     /// <param name="isPartial">Whether the operator does without what cannot be carried. That never covers a failure.</param>
     /// <param name="mayResolve">Whether the application has yet to finish its work.</param>
     public bool Blocks(bool isPartial, bool mayResolve = false) =>
-        Trouble.Any(line => line.Fate == ExportLine.Failed || (!isPartial && !(mayResolve && line.Fate == ExportLine.Pending)));
+        HasFailed || (!isPartial && Trouble.Any(line => !(mayResolve && line.Fate == ExportLine.Pending)));
 
     public void AddWritten(int rows) => Interlocked.Add(ref _written, rows);
 

@@ -20,6 +20,7 @@ internal sealed class ExportingSites
 
     private readonly (AdminClient Silo, Description Of)[] _sites;
     private readonly Screen _screen;
+    private readonly Dictionary<string, ILookup<string, ulong>> _disputed = [];
     private long _revision;
     private long _toldAt = TimeProvider.System.GetTimestamp();
 
@@ -44,33 +45,28 @@ internal sealed class ExportingSites
                 + "first with 'client sites remove'.");
     }
 
+    /// <summary>Runs a pass that writes nothing. What it finds of the providers' rows holds for the passes that follow.</summary>
+    public async Task<ExportTally> PlanAsync(string pass, string doing, CancellationToken stop)
+    {
+        var tally = new ExportTally();
+        _disputed.Clear();
+        foreach (var (silo, site) in _sites)
+        {
+            var rows = new RowLedger();
+            await WalkAsync(silo, site, new(pass, doing, tally, rows), stop).ConfigureAwait(false);
+            if (rows.Disputed() is { Count: > 0 } disputed) _disputed[site.Site] = disputed;
+        }
+
+        // Only the silos can tell whose they are. After a failure, claims are missing.
+        return _disputed.Count == 0 || tally.HasFailed
+            ? tally : await WalkAsync("plan", "looking at shared and old rows", stop).ConfigureAwait(false);
+    }
+
     /// <summary>Runs one pass over all data. The sites take turns, since they may use one database.</summary>
     public async Task<ExportTally> WalkAsync(string pass, string doing, CancellationToken stop)
     {
         var tally = new ExportTally();
-        foreach (var (silo, site) in _sites)
-        {
-            string[] parts = [.. site.Parts.SelectMany(kind => Enumerable.Range(0, kind.Value), (kind, part) => $"{kind.Key}/{part}")];
-            var (done, records, failures) = (0, 0L, 0L);
-            _screen.Line($"site {site.Site}: {doing}");
-            await Parallel.ForEachAsync(
-                parts, new ParallelOptions { MaxDegreeOfParallelism = PartsAtOnce, CancellationToken = stop }, async (part, token) =>
-            {
-                for (var query = ""; query is not null && Interlocked.Read(ref failures) < MostFailures;)
-                {
-                    var page = await AskAsync<Page>(silo, HttpMethod.Post, $"export/{pass}/{part}{query}", token).ConfigureAwait(false);
-                    foreach (var line in page.Lines) tally.Add(site.Site, line);
-                    tally.AddWritten(page.Written);
-                    Interlocked.Add(ref failures, page.Lines.Where(line => line.Fate == ExportLine.Failed).Sum(line => line.Count));
-                    var sum = Interlocked.Add(ref records, page.Lines.Sum(line => line.Count));
-                    Tell($"  {sum:N0} records in {Volatile.Read(ref done)} of {parts.Length} parts, {tally.Written:N0} rows changed");
-                    query = page.Next is null ? null : $"?after={Uri.EscapeDataString(page.Next)}";
-                }
-
-                Interlocked.Increment(ref done);
-            }).ConfigureAwait(false);
-        }
-
+        foreach (var (silo, site) in _sites) await WalkAsync(silo, site, new(pass, doing, tally), stop).ConfigureAwait(false);
         return tally;
     }
 
@@ -119,8 +115,32 @@ internal sealed class ExportingSites
 
     private static string NameOf(ExportStage stage) => stage.ToString().ToLowerInvariant();
 
-    private static async Task<T> AskAsync<T>(AdminClient silo, HttpMethod method, string path, CancellationToken stop) =>
-        (await silo.SendJsonAsync(method, path, null, stop).ConfigureAwait(false)).Deserialize<T>(JsonSerializerOptions.Web)!;
+    private static async Task<T> AskAsync<T>(AdminClient silo, HttpMethod method, string path, CancellationToken stop, string? body = null) =>
+        (await silo.SendJsonAsync(method, path, body, stop).ConfigureAwait(false)).Deserialize<T>(JsonSerializerOptions.Web)!;
+
+    private Task WalkAsync(AdminClient silo, Description site, Walk walk, CancellationToken stop)
+    {
+        string[] parts = [.. site.Parts.SelectMany(kind => Enumerable.Range(0, kind.Value), (kind, part) => $"{kind.Key}/{part}")];
+        var (done, records, failures) = (0, 0L, 0L);
+        _screen.Line($"site {site.Site}: {walk.Doing}");
+        return Parallel.ForEachAsync(
+            parts, new ParallelOptions { MaxDegreeOfParallelism = PartsAtOnce, CancellationToken = stop }, async (part, token) =>
+        {
+            var disputed = JsonSerializer.Serialize(_disputed.GetValueOrDefault(site.Site)?[part] ?? []);
+            for (var query = ""; query is not null && Interlocked.Read(ref failures) < MostFailures;)
+            {
+                var page = await AskAsync<Page>(silo, HttpMethod.Post, $"export/{walk.Pass}/{part}{query}", token, disputed)
+                    .ConfigureAwait(false);
+                walk.Add(site.Site, part, page);
+                Interlocked.Add(ref failures, page.Lines.Where(line => line.Fate == ExportLine.Failed).Sum(line => line.Count));
+                var sum = Interlocked.Add(ref records, page.Lines.Sum(line => line.Count));
+                Tell($"  {sum:N0} records in {Volatile.Read(ref done)} of {parts.Length} parts, {walk.Tally.Written:N0} rows changed");
+                query = page.Next is null ? null : $"?after={Uri.EscapeDataString(page.Next)}";
+            }
+
+            Interlocked.Increment(ref done);
+        });
+    }
 
     private async Task SetAsync(ExportStage stage, CancellationToken stop) =>
         _revision = await AskAsync<long>(_sites[0].Silo, HttpMethod.Put, $"export/pause/{NameOf(stage)}", stop).ConfigureAwait(false);
@@ -144,5 +164,18 @@ internal sealed class ExportingSites
 
     private sealed record Sweep(long[] Revisions, long Active, long Begun, string? Grain, string? WaitsFor);
 
-    private sealed record Page(string? Next, int Written, ExportLine[] Lines);
+    private sealed record Page(string? Next, int Written, ExportLine[] Lines, Claim[] Claims, ulong[] Found);
+
+    private sealed record Claim(ulong Row, ulong State);
+
+    private sealed record Walk(string Pass, string Doing, ExportTally Tally, RowLedger? Rows = null)
+    {
+        public void Add(string site, string part, Page page)
+        {
+            foreach (var line in page.Lines) Tally.Add(site, line);
+            Tally.AddWritten(page.Written);
+            foreach (var claim in page.Claims) Rows?.Claim(part, claim.Row, claim.State);
+            Rows?.Find(part, page.Found);
+        }
+    }
 }

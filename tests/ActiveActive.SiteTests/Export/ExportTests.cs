@@ -1,6 +1,8 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Export;
 using ActiveActive.Replication;
+using ActiveActive.Silo;
+using ActiveActive.Silo.Export;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Reminders;
 using ActiveActive.Tests.Sharing;
@@ -110,6 +112,56 @@ public sealed class ExportTests
         await a.Script<PageWorker>("1").DoAsync(g => g.IncrementAsync());
         _database.IgnoresClasses = true;
         Assert.Contains("Another grain's state may have the same row", (await application.ExportAsync()).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Pause_ASiloStartsWithoutTheArbiter_HoldsUntilItIsCancelled()
+    {
+        await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
+        await application.MoveInAsync();
+        var (b, stop) = (application.Sites.B, TestContext.Current.CancellationToken);
+        Assert.Equal(0, (await application.ExportAsync()).Code);
+
+        await RestartWithoutArbiterAsync();
+
+        var refusal = await Assert.ThrowsAsync<SiteUnavailableException>(WriteAsync);
+        Assert.Contains("paused", refusal.Message, StringComparison.Ordinal);
+
+        b.Memory.Arbiter.OnCall = null;
+        await ExportPause.SetAsync(b.Memory.Arbiter, ExportStage.Over, stop);
+        await b.Services.GetRequiredService<StrongStateRuntime>().Engine.Locator.RefreshAsync();
+        await Until.AnswerAsync("the store to have the cancellation", ReadCopyAsync, stage => stage == ExportStage.Over);
+        await RestartWithoutArbiterAsync();
+
+        Assert.Equal("1", await WriteAsync());
+
+        Task<string> WriteAsync() => b.Grains.Script<SavedHere>("k").AskAsync(g => g.IncrementAsync());
+
+        async Task RestartWithoutArbiterAsync()
+        {
+            await b.StopAsync(stop);
+            b.Memory.Arbiter.OnCall = _ => ArbiterFault.Refuse;
+            await b.StartSiloAsync(0, stop);
+        }
+
+        async Task<ExportStage> ReadCopyAsync()
+        {
+            var copy = new GrainState<StoredPause>(new());
+            await b.Services.GetRequiredKeyedService<IGrainStorage>(DefaultStorage.SiteStore)
+                .ReadStateAsync("pause", GrainId.Create("aa.export", "0"), copy, stop);
+            return copy.State!.Stage;
+        }
+    }
+
+    [Fact]
+    public void Rows_ClaimedByTwoStatesOrByNone_AreDisputedInEachPartThatMetThem()
+    {
+        var rows = new RowLedger();
+        rows.Find("listed", [1, 2, 3]);
+        foreach (var (part, row, state) in new[] { ("x", 1u, 10u), ("x", 1u, 10u), ("x", 2u, 20u), ("y", 2u, 21u), ("z", 4u, 40u) })
+            rows.Claim(part, row, state);
+
+        Assert.Equal(["listed 3", "x 2", "y 2"], rows.Disputed().Select(part => $"{part.Key} {string.Join(' ', part)}").Order());
     }
 
     [Fact]

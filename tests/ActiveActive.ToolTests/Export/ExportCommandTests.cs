@@ -4,6 +4,7 @@ using ActiveActive.Tests.Sharing;
 using ActiveActive.Tests.Silo;
 using Npgsql;
 using StackExchange.Redis;
+using static ActiveActive.Tests.Export.MovingOut;
 
 namespace ActiveActive.Tests.Export;
 
@@ -14,16 +15,13 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     [Fact]
     public async Task Export_FromRedisToOrleansTablesInPostgreSql_GivesPlainOrleansEverything()
     {
-        var database = await postgres.NewDatabaseAsync();
-        await OrleansTables.MakeAsync(database, TestContext.Current.CancellationToken);
         await using (var admin = await ConnectionMultiplexer.ConnectAsync($"{redis.ConnectionString()},allowAdmin=true"))
         {
             await admin.GetServers()[0].ConfigSetAsync("appendfsync", "always");
             await admin.GetServers()[0].ConfigSetAsync("appendonly", "yes");
         }
 
-        await using var application = new MovingOut((silo, name) => silo.AddAdoNetGrainStorage(
-            name, options => (options.Invariant, options.ConnectionString) = ("Npgsql", $"{database};Maximum Pool Size=30")));
+        await using var application = await OnOrleansTablesAsync();
         application.Options.Stores["a"] = redis.ConnectionString();
 
         await application.RequireRoundTripAsync();
@@ -33,12 +31,11 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     [Fact]
     public async Task Export_FromPostgreSqlToOrleansRedisProvider_GivesPlainOrleansEverything()
     {
-        var (store, server) = (await postgres.NewDatabaseAsync(), $"{redis.ConnectionString()},defaultDatabase=1");
+        var store = await postgres.NewDatabaseAsync();
         await RunAsync(store, "ALTER SYSTEM SET fsync = on");
         await RunAsync(store, "SELECT pg_reload_conf()");
         await Until.AnswerAsync("the server to flush", () => RunAsync(store, "SHOW fsync"), value => value is "on");
-        await using var application = new MovingOut((silo, name) =>
-            silo.AddRedisGrainStorage(name, options => options.ConfigurationOptions = ConfigurationOptions.Parse(server)));
+        await using var application = OnRedis(database: 1);
         application.Options.Stores["a"] = store;
 
         await application.RequireRoundTripAsync();
@@ -47,9 +44,7 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     [Fact]
     public async Task Export_SiteLocalStateInARedisProvider_NamesIt()
     {
-        var server = $"{redis.ConnectionString()},defaultDatabase=2";
-        await using var application = new MovingOut((silo, name) =>
-            silo.AddRedisGrainStorage(name, options => options.ConfigurationOptions = ConfigurationOptions.Parse(server)));
+        await using var application = OnRedis(database: 2);
         await application.MoveInAsync();
         await application.Sites.A.Grains.Script<LocalSum>("k").DoAsync(g => g.WriteAsync());
 
@@ -57,6 +52,57 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
 
         Assert.Equal(1, code);
         Assert.Contains("test.LocalSum, 'sum' (1, such as test.LocalSum/k)", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Export_OfStatesThatSqlKeepsInOneRow_NamesThemAndLeavesTheRowAlone()
+    {
+        await using var application = await OnOrleansTablesAsync();
+        await application.MoveInAsync();
+        string[] keys = ["012", "0012", "of two classes", "alone"];
+        foreach (var key in keys) await IncrementAsync(application.Sites.A.Grains, key);
+        await application.Sites.B.Grains.Script<PageWorker>("of two classes").DoAsync(g => g.IncrementAsync());
+
+        var (refused, partial) = (await application.ExportAsync(), await application.ExportAsync("--partial"));
+
+        Assert.Equal((1, 0), (refused.Code, partial.Code));
+        string[] said = ["site a: test.Declared, 'page' (3,", "site a: test.PageWorker, 'page' (1,", "has one row", "Nothing was written"];
+        Assert.All(said, line => Assert.Contains(line, refused.Text, StringComparison.Ordinal));
+        await using var plain = await application.StartPlainAsync();
+        Assert.Equal(["False 0", "False 0", "False 0", "True 1"], await Task.WhenAll(keys.Select(key => CountAsync(plain.Grains, key))));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Export_ToADatabaseThatTheSitesNoLongerRead_NamesTheRowsThatWouldComeBack(bool isSql)
+    {
+        await using var application = isSql ? await OnOrleansTablesAsync() : OnRedis(database: 3);
+        await using (var plain = await application.StartPlainAsync())
+        {
+            foreach (var key in (string[])["0ab", "gone", "cleared before", "cleared since"]) await IncrementAsync(plain.Grains, key);
+            await plain.Grains.Script<Declared>("cleared before").DoAsync(g => g.Page.ClearStateAsync());
+        }
+
+        application.Options.Settings["Sharing:Import"] = "None";
+        await application.MoveInAsync();
+        await IncrementAsync(application.Sites.A.Grains, "0ab");
+        await application.Sites.A.Grains.Script<Declared>("cleared since").DoAsync(g => g.Page.ClearStateAsync());
+
+        var (code, text) = await application.ExportAsync();
+
+        Assert.Equal(1, code);
+        string[] said = ["test.Declared, 'page', old rows (1, such as test.Declared/gone)", "cannot list them", "Nothing was written"];
+        Assert.All(said, line => Assert.Contains(line, text, StringComparison.Ordinal));
+    }
+
+    private MovingOut OnRedis(int database) => new((silo, name) => silo.AddRedisGrainStorage(name, options =>
+        options.ConfigurationOptions = ConfigurationOptions.Parse($"{redis.ConnectionString()},defaultDatabase={database}")));
+
+    private async Task<MovingOut> OnOrleansTablesAsync()
+    {
+        var database = await postgres.NewDatabaseAsync();
+        await OrleansTables.MakeAsync(database, TestContext.Current.CancellationToken);
+        return new((silo, name) => silo.AddAdoNetGrainStorage(
+            name, options => (options.Invariant, options.ConnectionString) = ("Npgsql", $"{database};Maximum Pool Size=30")));
     }
 
     private static async Task<object?> RunAsync(string database, string statement)

@@ -11,14 +11,25 @@ internal sealed partial class ExportPause(ILogger logger)
 {
     private const int Attempts = 5;
 
-    private volatile PauseRecord _known = new(ExportStage.Never, 0);
+    private volatile PauseRecord _presumed = new(ExportStage.Never, 0);
+    private volatile PauseRecord? _listed;
 
-    public PauseRecord Known => _known;
+    /// <summary>The arbiter has listed another record than was known.</summary>
+    public event Action? Changed;
+
+    /// <summary>What a silo presumes that can ask nobody.</summary>
+    public static PauseRecord Unknown { get; } = new(ExportStage.Closed, -1);
+
+    public PauseRecord Known => _listed ?? _presumed;
 
     /// <summary>Whether the application's providers may have rows that are copies of our own data.</summary>
-    public bool HasBegun => _known.Stage != ExportStage.Never;
+    public bool HasBegun => Known.Stage != ExportStage.Never;
 
-    public bool IsOn => _known.Stage >= ExportStage.Draining;
+    public bool IsOn => Known.Stage >= ExportStage.Draining;
+
+    /// <exception cref="ArbiterUnreachableException">It does not answer.</exception>
+    public static async Task<PauseRecord> ReadAsync(IArbiter arbiter, CancellationToken cancellationToken) =>
+        RecordIn(await arbiter.RequireEntryAsync(OwnershipKeys.Export, cancellationToken).ConfigureAwait(false));
 
     /// <summary>Records a stage. Asking for the present one changes nothing.</summary>
     /// <exception cref="ActiveActiveException">The arbiter did not confirm it; safe to repeat.</exception>
@@ -35,20 +46,25 @@ internal sealed partial class ExportPause(ILogger logger)
         throw new OutcomeUnknownException($"the arbiter did not record {OwnershipKeys.Export}. It is safe to retry.");
     }
 
+    /// <summary>Says what holds until the first listing. Grains without strong state do not wait for that.</summary>
+    public void Presume(PauseRecord record) => _presumed = record;
+
     public void OnListed(IEnumerable<ArbiterEntry> listing)
     {
-        var wasOn = IsOn;
-        _known = RecordIn(listing.FirstOrDefault(static entry => entry.Key == OwnershipKeys.Export));
+        var (before, wasOn) = (Known, _listed?.Stage >= ExportStage.Draining);
+        _listed = RecordIn(listing.FirstOrDefault(static entry => entry.Key == OwnershipKeys.Export));
         if (IsOn && !wasOn) LogPaused(logger);
         else if (wasOn && !IsOn) LogResumed(logger);
+        if (Known != before) Changed?.Invoke();
     }
 
     /// <exception cref="SiteUnavailableException">What is written now might not be exported.</exception>
     public void RequireOpen()
     {
-        if (_known.Stage == ExportStage.Closed)
-            throw new SiteUnavailableException(
-                "the application is paused for 'operator export'. Nothing was changed. 'operator export --cancel' lets it run again.");
+        if (Known is { Stage: ExportStage.Closed } known)
+            throw new SiteUnavailableException(known == Unknown
+                ? "this silo has reached neither its store nor the arbiter since it started. Nothing was changed."
+                : "the application is paused for 'operator export'. Nothing was changed. 'operator export --cancel' lets it run again.");
     }
 
     /// <summary>What cannot be read keeps the application closed.</summary>
