@@ -26,7 +26,7 @@ internal sealed class SiteCheckup(
         Checkup.AddTo(silo.Services);
         silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<IRefusalLog, RefusalLog>()
             .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>()
-            .AddSingleton<IConcernSource, SharingConcerns>();
+            .AddSingleton<IConcernSource, SharingConcerns>().AddSingleton<IConcernSource, ExportConcerns>();
         silo.AddGrainService<CheckupService>();
     }
 

@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Operations;
 using ActiveActive.Operator.Export;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
@@ -126,6 +127,7 @@ public sealed class ExportTests
 
         var refusal = await Assert.ThrowsAsync<SiteUnavailableException>(WriteAsync);
         Assert.Contains("paused", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("ExportPause", Concerns());
 
         b.Memory.Arbiter.OnCall = null;
         await ExportPause.SetAsync(b.Memory.Arbiter, ExportStage.Over, stop);
@@ -134,6 +136,9 @@ public sealed class ExportTests
         await RestartWithoutArbiterAsync();
 
         Assert.Equal("1", await WriteAsync());
+        Assert.DoesNotContain("ExportPause", Concerns());
+
+        IEnumerable<string> Concerns() => b.Services.GetRequiredService<Checkup>().Read().Select(concern => concern.Kind);
 
         Task<string> WriteAsync() => b.Grains.Script<SavedHere>("k").AskAsync(g => g.IncrementAsync());
 
