@@ -103,7 +103,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
                     new { backup = header.Id, site = own.Site.Value, records = states, seconds = took.TotalSeconds, incomplete },
                     console => console.Write(
                         $"{states:N0} states are in the store of site {own.Site} again, after {took.TotalSeconds:0.0} s: "
-                        + "start the silos\n"));
+                        + "start the silos, unless another site's backup follows\n"));
                 return ClientProgram.Ok;
             }, stop).ConfigureAwait(false);
         });

@@ -42,11 +42,12 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         var waiting = new List<Task>();
         await foreach (var record in records.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            _count++;
             if (record.Part == BackupPart.Replicated)
                 await replicated.All[own.StoreOf(record.Section)].WriteAsync(record, cancellationToken).ConfigureAwait(false);
             else if (record.Part == BackupPart.Site) waiting.Add(states.RestoreAsync(record));
             else if (strong is not null) await strong.WriteAsync(record, cancellationToken).ConfigureAwait(false);
+            else continue;
+            _count++;
             if (waiting.Count < StatesAtOnce) continue;
             await Task.WhenAll(waiting).ConfigureAwait(false);
             waiting.Clear();

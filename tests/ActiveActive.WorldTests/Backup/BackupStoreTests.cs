@@ -132,6 +132,19 @@ public sealed class BackupStoreTests : IAsyncLifetime
             new SiteRestore(A, [stores], fresh, TimeProvider.System).RunAsync(header, records(Cancelled), Cancelled), Cancelled);
     }
 
+    [Fact]
+    public async Task Restore_WithoutStrongState_CountsOnlyWhatItWrites()
+    {
+        if (_redis.Missing is not null) Assert.Skip(_redis.Missing);
+        await BackUpAFewAsync();
+        var expected = await BackupFile.ReadAsync(
+            FileName,
+            async (_, _, records) => await records(Cancelled).LongCountAsync(record => record.Part == BackupPart.Replicated, Cancelled),
+            Cancelled);
+
+        Assert.Equal(expected, await RestoreAsync(A, [(A, _garnet.ConnectionString)], arbiter: null));
+    }
+
     /// <summary>Backs up a store with a little of each kind of state.</summary>
     private async Task BackUpAFewAsync()
     {
