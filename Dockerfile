@@ -6,6 +6,8 @@ COPY . .
 RUN for program in Silo Gateway Operator; do dotnet publish src/$program -c Release -p:RunAnalyzers=false -p:RestoreLockedMode=true -o /programs/$program || exit 1; done
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS silo
+# Leases and probes wake a silo all the time, and each idle thread would then spin before it sleeps again.
+ENV DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 WORKDIR /app
 COPY deploy/probe /usr/local/bin/probe
 COPY --from=build /programs/Silo .

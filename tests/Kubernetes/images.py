@@ -10,6 +10,9 @@ import tarfile
 # What .NET and its TLS need of a machine, and 'sleep'.
 PACKAGES = ["libc6", "libgcc-s1", "libstdc++6", "libssl3", "zlib1g", "coreutils"]
 PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+# The first as in the Dockerfile, the others as in a local world.
+MANY_ON_ONE_MACHINE = ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0", "DOTNET_TieredPGO=0", "DOTNET_TC_CallCountThreshold=200",
+                       "DOTNET_EnableWriteXorExecute=0", "DOTNET_gcServer=0"]
 
 
 def write_images(archive: str, programs: dict[str, tuple[str, str]], versions: list[str]) -> None:
@@ -21,7 +24,7 @@ def write_images(archive: str, programs: dict[str, tuple[str, str]], versions: l
             own = add_layer(whole, lambda layer, folder=folder: layer.add(folder, "app"))
             images.append(add_image(whole, [f"{image}:{version}" for version in versions], [base, own], {
                 "Entrypoint": ["/usr/share/dotnet/dotnet", f"{program}.dll"], "WorkingDir": "/app", "User": "1654",
-                "Env": [PATH, "DOTNET_RUNNING_IN_CONTAINER=true", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=true"]}))
+                "Env": [PATH, "DOTNET_RUNNING_IN_CONTAINER=true", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=true", *MANY_ON_ONE_MACHINE]}))
         add_file(whole, "manifest.json", json.dumps(images).encode())
 
 

@@ -3,7 +3,7 @@
 FROM machine AS aspnet
 ENV APP_UID=1654 ASPNETCORE_HTTP_PORTS=8080 DOTNET_RUNNING_IN_CONTAINER=true
 # As in a local world. Eight hosts that all optimise their code take half of a small machine for minutes.
-ENV DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=200
+ENV DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=200 DOTNET_EnableWriteXorExecute=0 DOTNET_gcServer=0
 
 FROM machine AS sdk
 # No certificate authority can be asked from here whether a package is still signed well.
