@@ -41,13 +41,13 @@ internal sealed partial class PauseCopy(
     {
         // The copy first, so that its ETag keeps a silo with an older answer from overwriting a newer one.
         var (copy, record) = (new GrainState<StoredPause>(new()), default(PauseRecord));
-        var copied = await TryAsync(() => Store.ReadStateAsync(Name, Owner, copy))
+        var copied = await TryAsync(() => Store.ReadStateAsync(Name, Owner, copy).WaitAsync(cancellationToken))
             ? new PauseRecord(copy.State!.Stage, copy.State.Revision) : null;
         await TryAsync(async () => record = await ExportPause.ReadAsync(arbiter, cancellationToken));
         if ((record ?? copied) is { } known) Pause.Presume(known);
         if (record is null || copied is null) return false;
         copy.State = new() { Stage = record.Stage, Revision = record.Revision };
-        return record == copied || await TryAsync(() => Store.WriteStateAsync(Name, Owner, copy));
+        return record == copied || await TryAsync(() => Store.WriteStateAsync(Name, Owner, copy).WaitAsync(cancellationToken));
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -115,7 +115,8 @@ internal sealed class ExportingSites
 
     private static string NameOf(ExportStage stage) => stage.ToString().ToLowerInvariant();
 
-    private static async Task<T> AskAsync<T>(AdminClient silo, HttpMethod method, string path, CancellationToken stop, string? body = null) =>
+    private static async Task<T> AskAsync<T>(
+        AdminClient silo, HttpMethod method, string path, CancellationToken stop, string? body = null) =>
         (await silo.SendJsonAsync(method, path, body, stop).ConfigureAwait(false)).Deserialize<T>(JsonSerializerOptions.Web)!;
 
     private Task WalkAsync(AdminClient silo, Description site, Walk walk, CancellationToken stop)

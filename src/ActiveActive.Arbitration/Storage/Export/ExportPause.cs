@@ -90,7 +90,7 @@ internal sealed partial class ExportPause(ILogger logger)
 [GenerateSerializer, Immutable, Alias("aa.PauseRecord")]
 internal sealed record PauseRecord([property: Id(0)] ExportStage Stage, [property: Id(1)] long Revision);
 
-/// <summary>How far the application has made way for an export.</summary>
+/// <summary>How far the application has made way for an export. Stored: keep the names and their order.</summary>
 [GenerateSerializer, Alias("aa.ExportStage")]
 internal enum ExportStage
 {
