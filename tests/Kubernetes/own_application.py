@@ -95,6 +95,7 @@ def main(folder: str) -> int:
         run("ctr", "--namespace", "k8s.io", "images", "import", write_release(user, "activeactive deploy"))
         user.under_load("it gets a new release", lambda: user.type(PAGE, "deploy/update"))
         user.expect("release 2 in EUR")
+        until("site b has state to lose", lambda: user.type(PAGE, "deploy/activeactive ownership move --back"))
         until("all is well", lambda: user.type(PAGE, "deploy/activeactive doctor"))
         user.under_load("the drill", lambda: print(user.type(PAGE, "deploy/activeactive drill run site-loss --site b")), may_fail=True)
         user.expect("release 2 in EUR")
