@@ -18,7 +18,7 @@ CLONE_NEWNET = 0x40000000
 
 
 class NotSent(OSError):
-    """Nobody took the connection, so the request may go elsewhere."""
+    """The request has not left, so it may go elsewhere."""
 
 
 class Callers:
@@ -47,7 +47,9 @@ class Callers:
                 connection.connect()
                 if self.tls:
                     connection.sock = self.tls.wrap_socket(connection.sock, server_hostname="orders.example")
-            except OSError as error:
+                    if method != "GET":
+                        self._require_ready(connection)
+            except (OSError, http.client.HTTPException) as error:
                 raise NotSent(f"{door}: {error}") from error
             connection.request(method, path, headers={"Host": "orders.example"})
             answer = connection.getresponse()
@@ -60,8 +62,17 @@ class Callers:
         finally:
             connection.close()
 
+    @staticmethod
+    def _require_ready(connection: http.client.HTTPConnection) -> None:
+        """A gateway announces its stop. Like any web server, it then closes connections whose request has yet to arrive."""
+        connection.request("GET", "/readyz", headers={"Host": "orders.example"})
+        answer = connection.getresponse()
+        text = answer.read().decode()
+        if answer.status != 200 or answer.will_close:
+            raise OSError(f"it is not ready: {text[:300]}")
+
     def _call(self, first: int, method: str, path: str) -> str:
-        """As a load balancer does: a call is sent once, to the first gateway that takes the connection."""
+        """As a load balancer does: a call is sent once, to the first gateway that is ready."""
         for door in self.doors[first:] + self.doors[:first]:
             try:
                 return self._send(door, method, path)

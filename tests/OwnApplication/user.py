@@ -18,7 +18,7 @@ ADDRESS, PORT = "10.10.0.1", 5433
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --clear-groups"
 # All sites share this machine's cores. A silo that starts may stall the others and the stores for seconds, and none of them is lost.
 PATIENT = {"Membership__MissedProbes": "10", "Membership__ProbeTimeout": "2s", "Strong__LeaseDuration": "15s", "Store__CommandTimeout": "10s",
-           "Silo__RememberedPlaces": "10000"}
+           "Arbiter__RequestTimeout": "3s", "Arbiter__AttemptTimeout": "1s", "SiteLink__KeepAliveTimeout": "10s", "Silo__RememberedPlaces": "10000"}
 began = time.monotonic()
 
 
@@ -56,11 +56,11 @@ class User:
             raise RuntimeError(f"'{command}' ended with {done.returncode}:\n{done.stdout[-6000:]}")
         return done.stdout
 
-    def type(self, page: str, command: str) -> str:
+    def type(self, page: str, command: str, folder: str = ".") -> str:
         """A command that a page of the manual has, letter for letter."""
         assert command in (PROJECT / "docs" / page).read_text(), f"{page} does not have the command '{command}'"
         begun = time.monotonic()
-        printed = self.run(command, inside=not command.startswith("activeactive deploy"))
+        printed = self.run(f"cd {folder}; {command}", inside=not command.startswith("activeactive deploy"))
         say(f"$ {command}   ({time.monotonic() - begun:.0f} s)")
         return printed
 
