@@ -181,6 +181,8 @@ services:
       ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
       ETCD_INITIAL_CLUSTER: a=http://etcd-a:2380,b=http://etcd-b:2380,w=http://etcd-w:2380
       ETCD_INITIAL_CLUSTER_TOKEN: activeactive
+      # Set only while a member is replaced.
+      ETCD_INITIAL_CLUSTER_STATE:
       ETCD_PRE_VOTE: "true"
       ETCD_HEARTBEAT_INTERVAL: ${ETCD_HEARTBEAT:-100}
       ETCD_ELECTION_TIMEOUT: ${ETCD_ELECTION:-1000}

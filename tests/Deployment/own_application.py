@@ -4,7 +4,7 @@
   own_application.py PACKED [machine|hosts] [FOLDER]   as root; PACKED has what 'dotnet pack -c Release' made; FOLDER keeps images and logs
 
 machine: under load it gains a silo, gets a new release and passes the site-loss drill; then it is backed up, restored and exported.
-hosts: three Compose projects on three addresses of one engine, with a script in the place of ssh; it starts, and passes a drill.
+hosts: three Compose projects on three addresses of one engine, with a script in the place of ssh; it passes a drill, and site b is made anew.
 Exit code 0: no call failed outside a drill, and in the end plain Orleans has every acknowledged write.
 """
 import os
@@ -18,7 +18,7 @@ from engine import Engine
 from images import PROJECT, make
 
 sys.path.append(f"{PROJECT}/tests/OwnApplication")
-from user import ADDRESS, PATIENT, User, say  # noqa: E402
+from user import ADDRESS, PATIENT, User, say, until  # noqa: E402
 
 PAGE = "run/deployment.md"
 DEPLOY = "activeactive deploy Orders/Orders.csproj --front-end Front/Front.csproj --domain orders.example"
@@ -41,6 +41,19 @@ def release(user: User, command: str) -> None:
 
 def drill(user: User, name: str) -> None:
     user.under_load(f"the drill {name}", lambda: print(user.type(PAGE, f"deploy/activeactive drill run {name} --site b")), may_fail=True)
+
+
+def replace_site_b(user: User) -> None:
+    """Its host is gone, with the store and the member of the arbiter."""
+    page, etcd = "reference/compose.md", "docker compose exec -T etcd-a etcdctl member"
+    host_a, host_b = (f"hosts/{host}/activeactive/orders" for host in HOSTS[:2])
+    user.run(f"(cd {host_b} && docker compose down --volumes --timeout 0); rm -r {host_b}")
+    user.type(page, f"{etcd} remove $({etcd} list | grep etcd-b | cut -d , -f 1)", folder=host_a)
+    user.type(page, f"{etcd} add b --peer-urls https://etcd-b:2380", folder=host_a)
+    user.run("echo ETCD_INITIAL_CLUSTER_STATE=existing >> deploy/.env")
+    user.type(page, "deploy/update")
+    user.run(f"cd {host_b} && docker compose exec -T etcd-b etcdctl endpoint health --cluster")
+    until("site b has everything again", lambda: user.type("run/recovering.md", "deploy/activeactive verify"))
 
 
 def move_out(user: User) -> None:
@@ -86,6 +99,7 @@ def on_three_hosts(user: User) -> None:
     assert list(secrets.values()) == [["a"], ["b"], ["w"]], f"the hosts have the secrets {secrets}"
     user.expect("release 1 in EUR")
     drill(user, "site-loss")
+    replace_site_b(user)
     user.expect("release 1 in EUR")
     move_out(user)
 
