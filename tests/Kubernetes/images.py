@@ -7,8 +7,8 @@ import shutil
 import subprocess
 import tarfile
 
-# What .NET and its TLS need of a machine, and 'sleep'.
-PACKAGES = ["libc6", "libgcc-s1", "libstdc++6", "libssl3", "zlib1g", "coreutils"]
+# What .NET and its TLS need of a machine, and 'sleep' and 'sh'.
+PACKAGES = ["libc6", "libgcc-s1", "libstdc++6", "libssl3", "zlib1g", "coreutils", "dash"]
 PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # The first as in the Dockerfile, the others as in a local world.
 MANY_ON_ONE_MACHINE = ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0", "DOTNET_TieredPGO=0", "DOTNET_TC_CallCountThreshold=200",
@@ -30,7 +30,7 @@ def write_images(archive: str, programs: dict[str, tuple[str, str]], versions: l
 
 def add_machine(layer: tarfile.TarFile) -> None:
     files = subprocess.run(["dpkg-query", "-L", *PACKAGES], check=True, stdout=subprocess.PIPE, text=True).stdout.split("\n")
-    for path in sorted({path for path in files if path.startswith(("/lib", "/usr/lib", "/bin/sleep"))}):
+    for path in sorted({path for path in files if path.startswith(("/lib", "/usr/lib", "/bin/sleep", "/bin/dash", "/bin/sh"))}):
         layer.add(path, recursive=False)
     dotnet = os.path.dirname(os.path.realpath(shutil.which("dotnet")))
     for part in ("dotnet", "host", "shared"):

@@ -72,6 +72,13 @@ def install(user: User, cluster: Cluster) -> None:
     user.callers.go_to([(address_of(site, "gateway"), 443) for site in "ab"], f"{user.folder}/deploy/secrets/a/client/services.pem")
 
 
+def lose_site_b(user: User) -> None:
+    """Silos that die hand nothing over, so their state waits for their leases. Those were renewed less than half a lease ago."""
+    print(report := user.type(PAGE, "deploy/activeactive drill run site-loss --site b"))
+    pause = max(float(seconds) for seconds in re.findall(r"longest pause of strong writes\D*([\d.]+) s", report))
+    assert pause > float(PATIENT["Strong__LeaseDuration"].rstrip("s")) / 2, f"after {pause} s the state was served: the silos were not killed"
+
+
 def export(user: User) -> None:
     """The pods can be reached from here, under names that their certificates have."""
     with open("/etc/hosts", "a") as hosts:
@@ -97,7 +104,7 @@ def main(folder: str) -> int:
         user.expect("release 2 in EUR")
         until("site b has state to lose", lambda: user.type(PAGE, "deploy/activeactive ownership move --back"))
         until("all is well", lambda: user.type(PAGE, "deploy/activeactive doctor"))
-        user.under_load("the drill", lambda: print(user.type(PAGE, "deploy/activeactive drill run site-loss --site b")), may_fail=True)
+        user.under_load("the drill", lambda: lose_site_b(user), may_fail=True)
         user.expect("release 2 in EUR")
         export(user)
         for site in "ab":
