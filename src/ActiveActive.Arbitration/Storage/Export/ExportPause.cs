@@ -39,7 +39,7 @@ internal sealed partial class ExportPause(ILogger logger)
         {
             var entry = await arbiter.RequireEntryAsync(OwnershipKeys.Export, cancellationToken).ConfigureAwait(false);
             if (RecordIn(entry) is var known && (known.Stage == stage || (stage == ExportStage.Over && !entry.Exists))) return known;
-            var change = ArbiterTransaction.Empty.Put(entry.Key, entry.Revision, Encoding.UTF8.GetBytes($"\"{stage}\""));
+            var change = ArbiterTransaction.Empty.Put(entry.Key, entry.Revision, Encode(stage));
             await arbiter.CommitAsync(change, cancellationToken).ConfigureAwait(false);
         }
 
@@ -67,15 +67,18 @@ internal sealed partial class ExportPause(ILogger logger)
                 : "the application is paused for 'operator export'. Nothing was changed. 'operator export --cancel' lets it run again.");
     }
 
+    public static byte[] Encode(ExportStage stage) => Encoding.UTF8.GetBytes($"\"{stage}\"");
+
     /// <summary>What cannot be read keeps the application closed.</summary>
-    private static PauseRecord RecordIn(ArbiterEntry? entry) => entry is not { Exists: true } ? new(ExportStage.Never, 0) : new(
-        Encoding.UTF8.GetString(entry.Value.Span).Trim('"') switch
-        {
-            nameof(ExportStage.Over) => ExportStage.Over,
-            nameof(ExportStage.Draining) => ExportStage.Draining,
-            _ => ExportStage.Closed,
-        },
-        entry.Revision.Value);
+    public static ExportStage Decode(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes).Trim('"') switch
+    {
+        nameof(ExportStage.Over) => ExportStage.Over,
+        nameof(ExportStage.Draining) => ExportStage.Draining,
+        _ => ExportStage.Closed,
+    };
+
+    private static PauseRecord RecordIn(ArbiterEntry? entry) =>
+        entry is { Exists: true } ? new(Decode(entry.Value.Span), entry.Revision.Value) : new(ExportStage.Never, 0);
 
     [LoggerMessage(90, LogLevel.Warning, "the application is paused for an export, until 'operator export --cancel'")]
     private static partial void LogPaused(ILogger logger);
