@@ -4,6 +4,7 @@ using ActiveActive.Operator;
 if (args is [ListedCommand.ListArgument]) return await RunByTool.ListAsync(Console.Out);
 if (args is [ListedCommand.RunArgument, var pipe, .. var rest]) return await RunByTool.RunAsync(pipe, rest);
 
+args = ToolSpelling.UseIfAsked(args);
 using var stop = new CancellationTokenSource();
 Console.CancelKeyPress += (_, pressed) =>
 {

@@ -13,6 +13,9 @@ internal sealed record ListedCommand(string Name, string Summary)
     /// <summary>As its first argument, says that the tool runs <c>operator</c>. The second is a pipe, which ends at Ctrl-C.</summary>
     public const string RunArgument = "--run-by-tool";
 
+    /// <summary>As the first argument of either program, says that a deployment's script runs it under the tool's name.</summary>
+    public const string SpellArgument = "--spell-as-tool";
+
     /// <summary>The commands of a program, and those directly below them.</summary>
     public static IEnumerable<ListedCommand> Of(Command root) => Shown(root).SelectMany(command => Shown(command)
         .Select(below => Of($"{command.Name} {below.Name}", below)).Prepend(Of(command.Name, command)));
