@@ -66,7 +66,9 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var (began, path) = (TimeProvider.System.GetTimestamp(), parsed.GetValue(file)!);
             return await BackupFile.ReadAsync(path, (header, summary, _) =>
             {
-                Show(common.Screen(parsed), path, header, summary, [], TimeProvider.System.GetElapsedTime(began));
+                var screen = common.Screen(parsed);
+                Show(screen, path, header, summary, [], TimeProvider.System.GetElapsedTime(began));
+                screen.Line("The file is intact.");
                 return Task.FromResult(ClientProgram.Ok);
             }, stop).ConfigureAwait(false);
         });
