@@ -67,9 +67,6 @@ internal interface IFormerStates
     /// <summary>Whether an export may have written imported states back.</summary>
     bool WereExported => false;
 
-    /// <summary>Whether a site's storage is still read. That of a far or removed site is not.</summary>
-    bool IsAsked(SiteId site) => true;
-
     /// <summary>A grain's state in a site's storage; null if there is none.</summary>
     /// <param name="site">The site.</param>
     /// <param name="from">The state.</param>

@@ -28,9 +28,6 @@ internal sealed class FormerStates(
     public bool WereExported => services.GetService<StrongStateRuntime>()?.Engine.Export.HasBegun == true;
 
     /// <inheritdoc/>
-    public bool IsAsked(SiteId site) => site == Link.Site || services.GetService<ISiteList>()?.IsNeeded(site) != false;
-
-    /// <inheritdoc/>
     public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class
     {
         var state = new FormerState(from.ImportFrom!, from.ImportState ?? from.Name, grain);
@@ -47,7 +44,7 @@ internal sealed class FormerStates(
         // Under that setting a cleared state may have left no mark.
         if (wasShared && grains.Options.Import == SharingImport.None && !grains.Options.KeepProviders.Contains(state.Provider)) return null;
         if (site == Link.Site) return await ReadAsync<T>(from, grain);
-        if (!IsAsked(site)) return null;
+        if (services.GetService<ISiteList>()?.IsNeeded(site) == false) return null;
         var request = JsonSerializer.SerializeToUtf8Bytes(new string[] { grain.ToString(), from.Name });
         try
         {

@@ -121,10 +121,8 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     /// <param name="format">The newest that may be written.</param>
     public MergedValue Import(MergedValue now, IReadOnlyList<(SiteId Site, T? State)> found, MutationContext mutation, ClassFormat format)
     {
-        var delta = MergedClass.NoteImports(now, found.Select(site => site.Site), mutation);
-        var byImported = found.Where(site => site.State is not null).ToLookup(site => MergedClass.IsImported(now, site.Site));
-        var done = byImported[true].Select(site => Picture(site.State!)).ToList();
-        foreach (var (_, state) in byImported[false])
+        var (delta, done) = (MergedClass.NoteImports(now, found.Select(site => site.Site), mutation), new List<ClassSnapshot>());
+        foreach (var (_, state) in found.Where(site => site.State is not null && !MergedClass.IsImported(now, site.Site)))
         {
             // Both sites may have read the same database.
             var former = Picture(state!);
@@ -138,6 +136,8 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
 
         return delta;
     }
+
+    public bool AreSame(T one, T other) => Picture(one).IsSame(Picture(other));
 
     /// <returns>The state as it was read, with the change; and whether the application has changed anything.</returns>
     private (MergedValue Edited, bool IsChanged) Edit(MergeWriting writing, MergedValue now, ClassBasis basis, ClassSnapshot after)

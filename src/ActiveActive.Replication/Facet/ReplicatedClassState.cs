@@ -141,15 +141,30 @@ internal sealed class ReplicatedClassState<T>(
             found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
         if (!isFirst && former.WereExported && found.Exists(f => f.State is not null))
         {
-            // A new site may find this very state in the database, which would add up with itself. The others' rows tell, if any is left.
-            var others = sites.Except(missing).Where(former.IsAsked).ToArray();
-            if (others is []) found = [.. missing.Select(site => (site, default(T)))];
-            foreach (var site in others) found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: false)));
+            await RequireCopiesAsync(former, from, sites.Except(missing), found);
+            found = [.. missing.Select(site => (site, default(T)))];
         }
 
         // Nothing is stored for a grain that was only read.
         if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
         else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));
+    }
+
+    /// <summary>
+    /// A site that came after an export may have this very state in its database, which would add up with itself. That is certain if an
+    /// earlier site has the same row. Any other may be its own data, or an older export's: only the operator knows.
+    /// </summary>
+    /// <exception cref="StateUnreadableException">It has such a row.</exception>
+    private async Task RequireCopiesAsync(
+        IFormerStates former, IImportedState from, IEnumerable<SiteId> earlier, List<(SiteId Site, T? State)> found)
+    {
+        var rows = await Task.WhenAll(earlier.Select(site => former.ReadAsync<T>(site, from, context.GrainId, withShared: false)));
+        foreach (var (site, state) in found)
+            if (state is not null && !rows.OfType<T>().Any(row => of.AreSame(row, state)))
+                throw new StateUnreadableException(
+                    $"site {site} has another '{from.Name}' of {context.GrainId} in its storage '{from.ImportFrom}' than the sites before "
+                    + "it. It may come from an older export, and would then count twice. Nothing was changed. Give that site an empty "
+                    + "database or that of another site, or remove the row.");
     }
 
     private Task<bool> ApplyAsync(

@@ -38,21 +38,30 @@ public sealed class LateSiteImportTests
     }
 
     [Fact]
-    public async Task ReplicatedState_WasExportedBeforeASiteCame_ImportsOnlyWhatIsThatSitesOwn()
+    public async Task ReplicatedState_WasExportedBeforeASiteCame_NeverAddsUpWithACopyOfItself()
     {
         _release = typeof(ReplicatedVisits);
         await using var sites = await TestSites.StartAsync(["b", "c"], later: ["a"], Configure, Options(), Stop);
         var (a, b) = (sites["a"], sites["b"]);
-        await Task.WhenAll(VisitAsync(b, "exported"), VisitAsync(b, "own"));
+        foreach (var key in (string[])["exported", "older", "older"]) await VisitAsync(b, key);
         await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Draining, Stop);
         await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Over, Stop);
 
         await AddSiteAsync(sites);
-        foreach (var (site, key, count) in new[] { (b, "exported", 1), (b, "own", 1), (a, "exported", 1), (a, "own", 10) })
-            await site.Services.GetRequiredKeyedService<IGrainStorage>("db")
-                .WriteStateAsync("visits", GrainId.Create(OneType, key), new GrainState<VisitCount>(new() { Count = count }), Stop);
+        foreach (var (site, key, count) in new[] { (b, "exported", 1), (b, "older", 2), (a, "exported", 1), (a, "own", 10) })
+            await DatabaseOf(site).WriteStateAsync("visits", GrainId.Create(OneType, key), Row(count), Stop);
+        var older = Row(1);
+        await DatabaseOf(a).WriteStateAsync("visits", GrainId.Create(OneType, "older"), older, Stop);
 
-        Assert.Equal((2, 12), (await VisitAsync(b, "exported"), await VisitAsync(b, "own")));
+        Assert.Equal((2, 11), (await VisitAsync(b, "exported"), await VisitAsync(b, "own")));
+        var refusal = await Assert.ThrowsAsync<StateUnreadableException>(() => VisitAsync(b, "older"));
+        Assert.Contains("site a has another 'visits'", refusal.Message, StringComparison.Ordinal);
+        await DatabaseOf(a).ClearStateAsync("visits", GrainId.Create(OneType, "older"), older, Stop);
+        Assert.Equal(3, await VisitAsync(b, "older"));
+
+        static IGrainStorage DatabaseOf(TestSite site) => site.Services.GetRequiredKeyedService<IGrainStorage>("db");
+
+        static GrainState<VisitCount> Row(int count) => new(new() { Count = count });
     }
 
     private static Task<int> VisitAsync(TestSite site, string key = "x") =>
