@@ -21,9 +21,9 @@ internal sealed class AzureKeys(
             _ => null,
         };
 
-    public Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state) =>
+    public StateTable? TableOf(IGrainStorage storage, string name, string state) =>
         storage is AzureTableGrainStorage && tables.Get(name) is var table
-            ? grain => $"{table.TableServiceClient?.AccountName}\n{table.TableName}\n{Clean(state)}\n{Clean($"{grain}")}" : null;
+            ? new($"{table.TableServiceClient?.AccountName}\n{table.TableName}\n{Clean(state)}", grain => Clean($"{grain}")) : null;
 
     private static async IAsyncEnumerable<StoredKey> ListBlobsAsync(
         AzureBlobStorageOptions options, string before, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -30,11 +30,11 @@ internal sealed class DatabaseKeys(IOptionsMonitor<AdoNetGrainStorageOptions> da
         storage is AdoNetGrainStorage ? (object?)databases.Get(name).DataSource ?? databases.Get(name).ConnectionString ?? "" : null;
 
     /// <summary>A row records neither the grain's class nor how its key was spelled.</summary>
-    public Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state)
+    public StateTable? TableOf(IGrainStorage storage, string name, string state)
     {
         if (storage is not AdoNetGrainStorage) return null;
         var database = databases.Get(name).DataSource?.ConnectionString ?? databases.Get(name).ConnectionString;
-        return grain => $"{database}\n{state}\n" + (
+        return new($"{database}\n{state}", grain =>
             grain.TryGetGuidKey(out var guid, out var extension) ? $"guid {guid} {extension}"
             : grain.TryGetIntegerKey(out var integer, out extension) ? $"integer {integer:X} {extension}"
             : $"text {grain.Key}");

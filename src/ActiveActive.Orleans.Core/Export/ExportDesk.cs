@@ -11,7 +11,7 @@ namespace ActiveActive.Silo.Export;
 internal sealed class ExportDesk(
     StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, OldRows oldRows,
     StrongStateRuntime runtime, IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses,
-    PauseCopy copy)
+    PauseCopy copy, ProviderTables tables)
 {
     /// <summary>Some providers insert a row twice if two writers find none.</summary>
     private readonly ConcurrentDictionary<(string Kind, int Part), SemaphoreSlim> _turns = new();
@@ -19,7 +19,7 @@ internal sealed class ExportDesk(
     private Dictionary<string, int> Parts => new()
     {
         ["strong"] = runtime.Groups, ["replicated"] = replicated.Partitions, ["reminders"] = reminders.Ranges, ["site"] = 1,
-        ["rows"] = oldRows.States,
+        ["rows"] = oldRows.Parts,
     };
 
     private PauseRecord Pause => runtime.Engine.Export.Known;
@@ -33,6 +33,9 @@ internal sealed class ExportDesk(
         var wanted = Parse("stage", stage, [ExportStage.Over, ExportStage.Draining, ExportStage.Closed]);
         return (await ExportPause.SetAsync(arbiter, wanted, cancellationToken)).Revision;
     }
+
+    /// <inheritdoc cref="ProviderTables.TryAsync"/>
+    public Task<int> TryTablesAsync(CancellationToken cancellationToken) => tables.TryAsync(cancellationToken);
 
     /// <summary>Has every silo of the site read the pause, and deactivate the application's grains during one.</summary>
     public async Task<SiteSweep> SweepAsync(CancellationToken cancellationToken)

@@ -18,10 +18,12 @@ internal static class ExportHosting
     {
         if (services.GetService<StrongStateRuntime>() is null)
             throw new ConflictException("an export pauses the application through the arbiter, and this silo has none: set Arbiter:Kind.");
-        var (routes, writer) = (Make<ExportRoutes>(), Make<ProviderWriter>());
+        var routes = Make<ExportRoutes>();
+        var tables = Make<ProviderTables>(routes, Make<TableTrial>());
+        var writer = Make<ProviderWriter>(tables);
         var (replicated, reminders) = (Make<ReplicatedExport>(routes, writer), Make<ReminderExport>(routes));
         var strong = Make<StrongExport>(routes, writer, replicated, reminders, Make<StreamExport>(routes, writer));
-        return Make<ExportDesk>(strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes));
+        return Make<ExportDesk>(strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes, tables), tables);
 
         T Make<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(services, parts);
     }
@@ -32,6 +34,7 @@ internal static class ExportHosting
         var (export, services) = (pages.MapGroup("/export").AddEndpointFilter(ImportPages.TellFailureAsync), pages.ServiceProvider);
         export.MapGet("", () => Desk().Describe());
         export.MapPut("/pause/{stage}", (string stage, CancellationToken stop) => Desk().PauseAsync(stage, stop));
+        export.MapPost("/trial", (CancellationToken stop) => Desk().TryTablesAsync(stop));
         export.MapPost("/sweep", (CancellationToken stop) => Desk().SweepAsync(stop));
         export.MapPost(
                 "/{pass}/{kind}/{part:int}",

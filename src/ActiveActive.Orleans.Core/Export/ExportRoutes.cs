@@ -68,7 +68,7 @@ internal sealed class ExportRoutes(
             Row = new(
                 provider, storage, storedAs, type,
                 serializer is StateSerializer ours ? new(services, ours.Plain) : providers.FormsOf(provider),
-                stored.RowsOf(storage, provider, storedAs)),
+                stored.TableOf(storage, provider, storedAs)),
         };
     }
 

@@ -7,7 +7,7 @@ namespace ActiveActive.Silo.Export;
 internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, CancellationToken cancellationToken)
 {
     /// <summary>The command asks for four pages at once, and a provider's pool of connections has to serve them all.</summary>
-    private const int AtOnce = 8;
+    public const int AtOnce = 8;
 
     /// <summary>Libraries make up any number of grain types.</summary>
     private const int MostLines = 200;
@@ -56,9 +56,8 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
 
     /// <summary>Notes the row that a state needs. Only the command sees all pages, and so whether another needs it too.</summary>
     /// <exception cref="StateNotKeptException">Another does.</exception>
-    public void Claim(ProviderRow row, GrainId grain)
+    public void Claim(ProviderRow row, RowClaim claim)
     {
-        var claim = row.ClaimOf(grain);
         if (disputed.Contains(claim.Row))
             throw new StateNotKeptException(
                 $"{row.Place} has one row for this and another grain's '{row.Name}': give each class a database of its own, or "
@@ -69,11 +68,10 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
 
     /// <summary>Notes a row that a provider has.</summary>
     /// <returns>Whether no state has claimed it.</returns>
-    public bool Find(ProviderRow row, GrainId grain)
+    public bool Find(ulong row)
     {
-        var found = row.ClaimOf(grain).Row;
-        lock (_gate) _found.Add(found);
-        return disputed.Contains(found);
+        lock (_gate) _found.Add(row);
+        return disputed.Contains(row);
     }
 
     /// <summary>Names what cannot be carried, with the remedy.</summary>

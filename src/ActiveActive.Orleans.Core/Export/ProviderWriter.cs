@@ -8,8 +8,8 @@ using Orleans.Transactions;
 namespace ActiveActive.Silo.Export;
 
 /// <summary>Writes a state through a provider of this site, which knows its own keys and formats. Thread-safe.</summary>
-/// <remarks>Methods say whether the row differs. They look at it only from <see cref="ExportPass.Write"/> on.</remarks>
-internal sealed class ProviderWriter(ProviderReader reader)
+/// <remarks>Methods say whether the row differs. While planning, they read only one that may be site-local.</remarks>
+internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reader)
 {
     /// <summary>Why a row changes under an export. Whether writing or reading back meets that first is a matter of timing.</summary>
     public const string SharedRow = "Another grain's state may have the same row, or another program writes there";
@@ -45,28 +45,28 @@ internal sealed class ProviderWriter(ProviderReader reader)
     /// <summary>Writes a function of what the row has, which may be nothing.</summary>
     public async Task<bool?> ChangeAsync<T>(ExportStep step, ProviderRow row, GrainId grain, Func<T?, T> change)
     {
-        step.Claim(row, grain);
-        if (!step.UsesProviders) return false;
+        var local = await ClaimAsync(step, row, grain);
+        if (!step.UsesProviders && local is null) return false;
         var plain = PlainPass.Begin();
         reader.BeginDirectUse(typeof(T));
-        var (held, isThere) = await ReadAsync<T>(row, grain);
+        var (held, isThere) = await ReadAsync<T>(row, grain, local);
         var next = change(isThere ? held.State : default);
         if (isThere && !plain.HasMetOurFormat && AreAlike(step, row, held.State, next)) return false;
         held.State = next;
-        if (step.Pass == ExportPass.Write) await CallAsync(row, grain, () => row.Storage.WriteStateAsync(row.Name, grain, held));
+        await ReplaceAsync(step, row, grain, local, () => row.Storage.WriteStateAsync(row.Name, grain, held));
         return true;
     }
 
     /// <summary>Clears the row, or the state from before the import would come back.</summary>
     public async Task<bool?> ClearAsync<T>(ExportStep step, ProviderRow row, GrainId grain)
     {
-        step.Claim(row, grain);
-        if (!step.UsesProviders) return false;
+        var local = await ClaimAsync(step, row, grain);
+        if (!step.UsesProviders && local is null) return false;
         PlainPass.Begin();
         reader.BeginDirectUse(typeof(T));
-        var (held, isThere) = await ReadAsync<T>(row, grain);
+        var (held, isThere) = await ReadAsync<T>(row, grain, local);
         if (!isThere) return false;
-        if (step.Pass == ExportPass.Write) await CallAsync(row, grain, () => row.Storage.ClearStateAsync(row.Name, grain, held));
+        await ReplaceAsync(step, row, grain, local, () => row.Storage.ClearStateAsync(row.Name, grain, held));
         return true;
     }
 
@@ -109,11 +109,45 @@ internal sealed class ProviderWriter(ProviderReader reader)
             && reader.PictureOf(stored) is { } seen && JsonNode.DeepEquals(seen, reader.PictureOf(copy)));
     }
 
-    private async Task<(GrainState<T> Held, bool IsThere)> ReadAsync<T>(ProviderRow row, GrainId grain)
+    /// <summary>A row does not say whose it is, but most cannot be read as another class.</summary>
+    /// <returns>The site-local state that it may be.</returns>
+    private async Task<ClassState?> ClaimAsync(ExportStep step, ProviderRow row, GrainId grain)
+    {
+        step.Claim(row, tables.ClaimOf(row, grain));
+        foreach (var local in tables.SiteLocalIn(row, grain))
+        {
+            var type = local.Row.Type.ContainsGenericParameters ? row.Type : local.Row.Type;
+            var state = new FormerState(row.Provider, row.Name, grain, local.IsTransactional);
+            if (await reader.HasAsync(type, row.Storage, state) == true) return local;
+        }
+
+        return null;
+    }
+
+    private Task ReplaceAsync(ExportStep step, ProviderRow row, GrainId grain, ClassState? local, Func<Task> replace)
+    {
+        if (local is not null)
+            step.Leave(
+                $"{local.Type}, site-local '{row.Name}'", new GrainId(local.Type, grain.Key),
+                $"{row.Place} has one row for it and for {grain}, and --partial overwrites that. If the two classes never have the same "
+                + "key, nothing is lost. Otherwise give each a database of its own");
+        return step.Pass == ExportPass.Write ? CallAsync(row, grain, replace) : Task.CompletedTask;
+    }
+
+    private async Task<(GrainState<T> Held, bool IsThere)> ReadAsync<T>(ProviderRow row, GrainId grain, ClassState? local)
     {
         // Even a cleared row may have an ETag, which the write has to present.
         var held = new GrainState<T>(reader.New<T>());
-        await CallAsync(row, grain, () => row.Storage.ReadStateAsync(row.Name, grain, held));
+        try
+        {
+            await CallAsync(row, grain, () => row.Storage.ReadStateAsync(row.Name, grain, held));
+        }
+        catch (OutcomeUnknownException) when (local is not null)
+        {
+            throw new StateNotKeptException(
+                $"its row in {row.Place} has the site-local '{row.Name}' of a {local.Type}: give each class a database of its own");
+        }
+
         return (held, held.RecordExists || (!OrleansRegistrations.IsOrleans(row.Storage.GetType().Assembly)
             && await reader.ReadAsync<T>(row.Storage, new(row.Provider, row.Name, grain)) is not null));
     }

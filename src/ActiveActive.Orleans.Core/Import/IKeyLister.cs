@@ -12,9 +12,14 @@ internal interface IKeyLister
     /// <summary>Identifies a relational database, regardless of the storage's name; null for any other storage.</summary>
     object? DatabaseOf(IGrainStorage? storage, string name) => null;
 
-    /// <summary>Names the row of each grain's state in a storage that may keep one for several; null for any other storage.</summary>
-    Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state) => null;
+    /// <summary>Where a storage keeps the states of one name, if that is not for each grain apart; null for any other storage.</summary>
+    StateTable? TableOf(IGrainStorage storage, string name, string state) => null;
 }
+
+/// <summary>Rows that are told apart by their key alone.</summary>
+/// <param name="Id">Identifies them. It may have a password.</param>
+/// <param name="KeyOf">The key of a grain's row.</param>
+internal sealed record StateTable(string Id, Func<GrainId, string> KeyOf);
 
 /// <param name="Storage">Name of the storage.</param>
 /// <param name="Grain">Type of the grains.</param>

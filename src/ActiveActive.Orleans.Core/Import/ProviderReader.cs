@@ -20,6 +20,9 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
     private static readonly MethodInfo ReadCommitted =
         typeof(ProviderReader).GetMethod(nameof(ReadCommittedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
+    private static readonly MethodInfo Read =
+        typeof(ProviderReader).GetMethod(nameof(HasOneAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
+
     /// <summary>Whether the caller is a provider that is read for an import: it may be built on another, which has a stand-in.</summary>
     public static bool IsReading => Reading.Value;
 
@@ -57,6 +60,23 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
             throw new SiteUnavailableException(
                 $"the state '{state.Name}' of {state.Grain} cannot be read from the storage '{state.Provider}': "
                 + $"{error.Message} Nothing was changed.");
+        }
+    }
+
+    /// <summary>Whether there is such a state of a class.</summary>
+    /// <returns>Null if the provider did not answer, or the state is unreadable as that class.</returns>
+    public Task<bool?> HasAsync(Type type, IGrainStorage storage, FormerState state) =>
+        (Task<bool?>)Read.MakeGenericMethod(type).Invoke(this, [storage, state])!;
+
+    private async Task<bool?> HasOneAsync<T>(IGrainStorage storage, FormerState state)
+    {
+        try
+        {
+            return await ReadAsync<T>(storage, state) is not null;
+        }
+        catch (SiteUnavailableException)
+        {
+            return null;
         }
     }
 

@@ -25,9 +25,9 @@ internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers
     public object? DatabaseOf(IGrainStorage? storage, string name) => listers
         .Select(lister => lister.DatabaseOf((storage as MovingStorage)?.Own ?? storage, name)).FirstOrDefault(place => place is not null);
 
-    /// <inheritdoc cref="IKeyLister.RowsOf"/>
-    public Func<GrainId, string>? RowsOf(IGrainStorage storage, string name, string state) =>
-        listers.Select(lister => lister.RowsOf(storage, name, state)).FirstOrDefault(rows => rows is not null);
+    /// <inheritdoc cref="IKeyLister.TableOf"/>
+    public StateTable? TableOf(IGrainStorage storage, string name, string state) =>
+        listers.Select(lister => lister.TableOf(storage, name, state)).FirstOrDefault(table => table is not null);
 
     public static InvalidRequestException Silent(string storage) =>
         new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");

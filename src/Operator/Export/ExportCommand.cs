@@ -74,6 +74,7 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
     private static async Task<int> ExportAsync(Screen screen, ExportingSites sites, bool isPartial, CancellationToken stop)
     {
         const string Refused = "Nothing was written. Follow the remedies above, or go on without that data: --partial.";
+        await sites.TryTablesAsync(stop).ConfigureAwait(false);
         // An application that cannot be exported is not paused for it.
         var plan = await sites.PlanAsync(sites.WasPaused ? "plan" : "prepare", "planning", stop).ConfigureAwait(false);
         if (plan.Blocks(isPartial, mayResolve: true))

@@ -45,6 +45,16 @@ internal sealed class ExportingSites
                 + "first with 'client sites remove'.");
     }
 
+    /// <summary>Has each silo find out which of its providers' tables are one, by writing and clearing blank rows.</summary>
+    public async Task TryTablesAsync(CancellationToken stop)
+    {
+        foreach (var (silo, site) in _sites)
+        {
+            _screen.Line($"site {site.Site}: trying the providers");
+            await AskAsync<int>(silo, HttpMethod.Post, "export/trial", stop).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Runs a pass that writes nothing. What it finds of the providers' rows holds for the passes that follow.</summary>
     public async Task<ExportTally> PlanAsync(string pass, string doing, CancellationToken stop)
     {

@@ -110,8 +110,15 @@ public sealed class ExportTests
         await application.ExportAsync("--cancel");
         Assert.Equal("False 0", await CountAsync(a, "0"));
         await a.Script<PageWorker>("1").DoAsync(g => g.IncrementAsync());
-        await a.Script<PageWorker>("1").DoAsync(g => g.IncrementAsync());
-        _database.IgnoresClasses = true;
+        _database.RowOf = (state, grain) => $"{grain.Key}/{state}";
+        var writes = _database.Writes;
+        var shared = await application.ExportAsync();
+        Assert.Equal((1, writes, 0), (shared.Code, _database.Writes, _database.TrialRows));
+        Assert.Contains("test.PageWorker, 'page' (1, such as test.PageWorker/1): the provider", shared.Text, StringComparison.Ordinal);
+
+        // No trial finds every way to confuse keys.
+        foreach (var key in (string[])["x", "X", "X"]) await IncrementAsync(a, key);
+        _database.RowOf = (state, grain) => $"{grain}/{state}".ToUpperInvariant();
         Assert.Contains("Another grain's state may have the same row", (await application.ExportAsync()).Text, StringComparison.Ordinal);
     }
 
@@ -199,16 +206,21 @@ public sealed class ExportTests
         private readonly Dictionary<string, (int Version, BinaryData? Data)> _rows = [];
         private IGrainStorageSerializer _json = null!;
 
+        /// <summary>Those of the application's states.</summary>
         public int Writes { get; private set; }
+
+        public int TrialRows => _rows.Count(row => IsTrial(row.Key) && row.Value.Data is not null);
 
         public int MostWrites { get; set; } = int.MaxValue;
 
-        public bool IgnoresClasses { get; set; }
+        public Func<string, GrainId, string> RowOf { get; set; } = (state, grain) => $"{grain}/{state}";
 
         public static void Add(ISiloBuilder silo, string name, Func<IServiceProvider, Database> of) => silo.Services.AddGrainStorage(
             name, (services, _) => new Provider(of(services), ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services)));
 
         public T Read<T>(string row) => _rows[row].Data is { } data ? _json.Deserialize<T>(data)! : default!;
+
+        private static bool IsTrial(string row) => row.Contains(TableTrial.Mark, StringComparison.OrdinalIgnoreCase);
 
         private sealed class Provider(Database database, IGrainStorageSerializer json) : IGrainStorage
         {
@@ -216,7 +228,7 @@ public sealed class ExportTests
             {
                 lock (database._rows)
                 {
-                    var (version, data) = database._rows.GetValueOrDefault(RowOf(stateName, grainId));
+                    var (version, data) = database._rows.GetValueOrDefault(database.RowOf(stateName, grainId));
                     grainState.State = data is null ? Activator.CreateInstance<T>() : json.Deserialize<T>(data)!;
                     (grainState.ETag, grainState.RecordExists) = (version == 0 ? null : $"{version}", data is not null);
                 }
@@ -225,12 +237,10 @@ public sealed class ExportTests
             }
 
             public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-                ReplaceAsync(RowOf(stateName, grainId), grainState, json.Serialize(grainState.State));
+                ReplaceAsync(database.RowOf(stateName, grainId), grainState, json.Serialize(grainState.State));
 
             public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-                ReplaceAsync(RowOf(stateName, grainId), grainState, null);
-
-            private string RowOf(string state, GrainId grain) => database.IgnoresClasses ? $"{grain.Key}/{state}" : $"{grain}/{state}";
+                ReplaceAsync(database.RowOf(stateName, grainId), grainState, null);
 
             private Task ReplaceAsync<T>(string row, IGrainState<T> state, BinaryData? data)
             {
@@ -239,7 +249,7 @@ public sealed class ExportTests
                     var version = database._rows.GetValueOrDefault(row).Version;
                     if ($"{version}" != (state.ETag ?? "0")) throw new InconsistentStateException($"{row} has another ETag.");
                     if (database.Writes >= database.MostWrites) throw new IOException("the disk is full.");
-                    database.Writes++;
+                    if (!IsTrial(row)) database.Writes++;
                     (database._rows[row], database._json) = ((version + 1, data), json);
                     (state.ETag, state.RecordExists) = ($"{version + 1}", data is not null);
                 }

@@ -40,6 +40,9 @@ internal sealed class MovingOut(Action<ISiloBuilder, string> addProvider) : IAsy
 
     public List<string> Providers { get; } = [Paged.Provider, "db", "PubSubStore"];
 
+    /// <summary>Grain classes of the tests that this application lacks.</summary>
+    public HashSet<Type> Without { get; } = [];
+
     public TwoSites Sites => _sites!;
 
     public Task<PlainSilo> StartPlainAsync() =>
@@ -204,7 +207,7 @@ internal sealed class MovingOut(Action<ISiloBuilder, string> addProvider) : IAsy
         foreach (var name in Providers) addProvider(silo, name);
         silo.UseTransactions().AddJournals().AddMemoryStreams("news", streams => streams.ConfigurePartitioning(1)).AddReminders();
         silo.Configure<ReminderOptions>(o => o.MinimumReminderPeriod = TimeSpan.FromMilliseconds(100));
-        silo.Services.AddSingleton<IReminderTable>(Reminders);
+        silo.Services.AddSingleton<IReminderTable>(Reminders).PostConfigure<GrainTypeOptions>(o => o.Classes.ExceptWith(Without));
     }
 }
 

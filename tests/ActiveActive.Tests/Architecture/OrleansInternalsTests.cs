@@ -10,7 +10,7 @@ public sealed partial class OrleansInternalsTests
     [
         "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
         "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "StateCollections",
-        "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "VisibleLogs",
+        "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "TableTrial", "VisibleLogs",
     ];
 
     [Fact]

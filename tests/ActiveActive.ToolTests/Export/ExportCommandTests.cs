@@ -72,6 +72,51 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         Assert.Equal(["False 0", "False 0", "False 0", "True 1"], await Task.WhenAll(keys.Select(key => CountAsync(plain.Grains, key))));
     }
 
+    [Fact]
+    public async Task Export_ToOneDatabaseUnderTwoConnectionStrings_NamesTheStatesThatShareARow()
+    {
+        await using var application = await OnOrleansTablesAsync();
+        await application.MoveInAsync();
+        await IncrementAsync(application.Sites.A.Grains, "0ab");
+        await application.Sites.A.Grains.Script<PageElsewhere>("AB").DoAsync(g => g.IncrementAsync());
+
+        var (code, text) = await application.ExportAsync();
+
+        Assert.Equal(1, code);
+        string[] said = ["site a: test.Declared, 'page' (1,", "site a: test.PageElsewhere, 'page' (1,", "Nothing was written"];
+        Assert.All(said, line => Assert.Contains(line, text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Export_OverTheSqlRowOfASiteLocalState_NamesItAndOverwritesOnlyIfToldAndOfTheSameClass()
+    {
+        await using var application = await OnOrleansTablesAsync();
+        application.Without.Clear();
+        await application.MoveInAsync();
+        var a = application.Sites.A.Grains;
+        string[] keys = ["both", "both", "alone"];
+        foreach (var key in keys) await IncrementAsync(a, key);
+        await a.Script<LocalPage>("both").DoAsync(g => g.IncrementAsync());
+        await IncrementAsync(a, "of another class");
+        await a.Script<LocalSumAsPage>("of another class").DoAsync(g => g.WriteAsync());
+
+        var refused = await application.ExportAsync();
+
+        Assert.Equal(1, refused.Code);
+        string[] said =
+        [
+            "site a: test.LocalPage, site-local 'page' (1, such as test.LocalPage/both)",
+            "site a: test.Declared, 'page' (1, such as test.Declared/of another class)", "Nothing was written",
+        ];
+        Assert.All(said, line => Assert.Contains(line, refused.Text, StringComparison.Ordinal));
+
+        Assert.Equal(0, (await application.ExportAsync("--partial")).Code);
+
+        await using var plain = await application.StartPlainAsync();
+        Assert.Equal(["True 2", "True 2", "True 1"], await Task.WhenAll(keys.Select(key => CountAsync(plain.Grains, key))));
+        Assert.True((await ReadRowAsync<LocalSumAsPage>(plain.Grains.ServiceProvider, "page", "of another class")).RecordExists);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task Export_ToADatabaseThatTheSitesNoLongerRead_NamesTheRowsThatWouldComeBack(bool isSql)
     {
@@ -90,7 +135,11 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         var (code, text) = await application.ExportAsync();
 
         Assert.Equal(1, code);
-        string[] said = ["test.Declared, 'page', old rows (1, such as test.Declared/gone)", "cannot list them", "Nothing was written"];
+        string[] said =
+        [
+            "test.Declared, 'page', old rows (1, such as test.Declared/gone)", "cannot list them",
+            "test.Unnamed, undeclared states, old rows", "Nothing was written",
+        ];
         Assert.All(said, line => Assert.Contains(line, text, StringComparison.Ordinal));
     }
 
@@ -101,8 +150,12 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     {
         var database = await postgres.NewDatabaseAsync();
         await OrleansTables.MakeAsync(database, TestContext.Current.CancellationToken);
-        return new((silo, name) => silo.AddAdoNetGrainStorage(
-            name, options => (options.Invariant, options.ConnectionString) = ("Npgsql", $"{database};Maximum Pool Size=30")));
+        return new((silo, name) => silo.AddAdoNetGrainStorage(name, options => (options.Invariant, options.ConnectionString) =
+            ("Npgsql", $"{database};Maximum Pool Size={(name == PageElsewhere.Provider ? 4 : 30)}")))
+        {
+            // Nothing tells their rows from those of shared states.
+            Without = { typeof(LocalPage), typeof(LocalSum) },
+        };
     }
 
     private static async Task<object?> RunAsync(string database, string statement)
@@ -117,4 +170,16 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
 public sealed class LocalSum([PersistentState("sum", Paged.Provider)] IPersistentState<Sum> sum) : Scripted
 {
     internal Task WriteAsync() => sum.WriteStateAsync();
+}
+
+[GrainType($"test.{nameof(LocalSumAsPage)}"), SiteLocal]
+public sealed class LocalSumAsPage([PersistentState("page", Paged.Provider)] IPersistentState<Sum> sum) : Scripted
+{
+    internal Task WriteAsync() => sum.WriteStateAsync();
+}
+
+[GrainType($"test.{nameof(PageElsewhere)}")]
+public sealed class PageElsewhere([PersistentState("page", PageElsewhere.Provider)] IPersistentState<Page> page) : Paged(page)
+{
+    internal new const string Provider = "db";
 }
