@@ -139,32 +139,28 @@ internal sealed class ReplicatedClassState<T>(
         var isFirst = missing.Length == sites.Count;
         foreach (var site in missing)
             found.Add((site, await former.ReadAsync<T>(site, from, context.GrainId, withShared: isFirst && site == sites[0])));
-        if (!isFirst && former.WereExported && found.Exists(f => f.State is not null))
-        {
-            await RequireCopiesAsync(former, from, sites.Except(missing), found);
-            found = [.. missing.Select(site => (site, default(T)))];
-        }
-
+        if (!isFirst && found.Exists(f => f.State is not null))
+            found = await WithoutCopiesAsync(former, from, sites.Except(missing), found);
         // Nothing is stored for a grain that was only read.
         if (merged.Value.IsEmpty && found.TrueForAll(f => f.State is null)) _asked = missing;
         else await merged.ApplyAsync((now, m) => of.Import(now, found, m, formats.Format));
     }
 
     /// <summary>
-    /// A site that came after an export may have this very state in its database, which would add up with itself. That is certain if an
-    /// earlier site has the same row. Any other may be its own data, or an older export's: only the operator knows.
+    /// A site that came after an export may have this very state in its database, which would add up with itself. A row that an earlier
+    /// site has too is always left out, since a restore forgets the export. Only the operator knows whether another is an older export's.
     /// </summary>
-    /// <exception cref="StateUnreadableException">It has such a row.</exception>
-    private async Task RequireCopiesAsync(
+    /// <exception cref="StateUnreadableException">One may be.</exception>
+    private async Task<List<(SiteId Site, T? State)>> WithoutCopiesAsync(
         IFormerStates former, IImportedState from, IEnumerable<SiteId> earlier, List<(SiteId Site, T? State)> found)
     {
         var rows = await Task.WhenAll(earlier.Select(site => former.ReadAsync<T>(site, from, context.GrainId, withShared: false)));
-        foreach (var (site, state) in found)
-            if (state is not null && !rows.OfType<T>().Any(row => of.AreSame(row, state)))
-                throw new StateUnreadableException(
-                    $"site {site} has another '{from.Name}' of {context.GrainId} in its storage '{from.ImportFrom}' than the sites before "
-                    + "it. It may come from an older export, and would then count twice. Nothing was changed. Give that site an empty "
-                    + "database or that of another site, or remove the row.");
+        return found.ConvertAll(later => later.State is not { } state || rows.OfType<T>().Any(row => of.AreSame(row, state))
+            ? (later.Site, null)
+            : !former.WereExported ? later : throw new StateUnreadableException(
+                $"site {later.Site} has another '{from.Name}' of {context.GrainId} in its storage '{from.ImportFrom}' than the sites "
+                + "before it. It may come from an older export, and would then count twice. Nothing was changed. Give that site an empty "
+                + "database or that of another site, or remove the row."));
     }
 
     private Task<bool> ApplyAsync(

@@ -43,9 +43,7 @@ public sealed class LateSiteImportTests
         _release = typeof(ReplicatedVisits);
         await using var sites = await TestSites.StartAsync(["b", "c"], later: ["a"], Configure, Options(), Stop);
         var (a, b) = (sites["a"], sites["b"]);
-        foreach (var key in (string[])["exported", "older", "older"]) await VisitAsync(b, key);
-        await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Draining, Stop);
-        await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Over, Stop);
+        foreach (var key in (string[])["exported", "own", "older", "older"]) await VisitAsync(b, key);
 
         await AddSiteAsync(sites);
         foreach (var (site, key, count) in new[] { (b, "exported", 1), (b, "older", 2), (a, "exported", 1), (a, "own", 10) })
@@ -53,7 +51,12 @@ public sealed class LateSiteImportTests
         var older = Row(1);
         await DatabaseOf(a).WriteStateAsync("visits", GrainId.Create(OneType, "older"), older, Stop);
 
-        Assert.Equal((2, 11), (await VisitAsync(b, "exported"), await VisitAsync(b, "own")));
+        // So far the arbiter knows of no export, as after a restore.
+        Assert.Equal((2, 12), (await VisitAsync(b, "exported"), await VisitAsync(b, "own")));
+
+        await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Draining, Stop);
+        await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Over, Stop);
+        await b.Services.GetRequiredService<StrongStateRuntime>().Engine.Locator.RefreshAsync();
         var refusal = await Assert.ThrowsAsync<StateUnreadableException>(() => VisitAsync(b, "older"));
         Assert.Contains("site a has another 'visits'", refusal.Message, StringComparison.Ordinal);
         await DatabaseOf(a).ClearStateAsync("visits", GrainId.Create(OneType, "older"), older, Stop);
