@@ -81,7 +81,7 @@ class Cluster:
         run("openssl", "genrsa", "-out", f"{folder}/accounts.key", "2048")
         self.start("etcd", "--data-dir", f"{folder}/etcd", "--unsafe-no-fsync", "--log-level", "warn")
         self.start("kube-apiserver", "--etcd-servers", "http://127.0.0.1:2379", "--cert-dir", f"{folder}/certificates", "--allow-privileged",
-                   "--advertise-address", ADDRESS, "--service-cluster-ip-range", "10.96.0.0/16",
+                   "--advertise-address", ADDRESS, "--service-cluster-ip-range", "10.96.0.0/16", "--kubelet-preferred-address-types", "InternalIP",
                    "--token-auth-file", self.write("tokens", "whoever-is-in-here,operator,1,system:masters\n"),
                    "--service-account-issuer", "https://kubernetes.default.svc", "--service-account-key-file", f"{folder}/accounts.key",
                    "--service-account-signing-key-file", f"{folder}/accounts.key")
