@@ -57,7 +57,8 @@ def replace_site_b(user: User) -> None:
 
 
 def move_out(user: User) -> None:
-    print(user.type(PAGE, "deploy/activeactive export"))
+    print(said := user.type(PAGE, "deploy/activeactive export"))
+    assert "'activeactive export --cancel'" in said, "its advice names a command that the user does not have"
 
 
 def on_one_machine(user: User) -> None:

@@ -13,7 +13,7 @@ internal sealed record ListedCommand(string Name, string Summary)
     /// <summary>As its first argument, says that the tool runs <c>operator</c>. The second is a pipe, which ends at Ctrl-C.</summary>
     public const string RunArgument = "--run-by-tool";
 
-    /// <summary>As the first argument of either program, says that a deployment's script runs it under the tool's name.</summary>
+    /// <summary>Says that a deployment's script runs either program as the tool. A container's own arguments come before it.</summary>
     public const string SpellArgument = "--spell-as-tool";
 
     /// <summary>The commands of a program, and those directly below them.</summary>

@@ -24,13 +24,12 @@ internal sealed partial class ToolSpelling(TextWriter output) : TextWriter(outpu
         Console.SetError(new ToolSpelling(Console.Error));
     }
 
-    /// <summary>The same, if a command line begins with <see cref="ListedCommand.SpellArgument"/>.</summary>
+    /// <summary>The same, if a command line has <see cref="ListedCommand.SpellArgument"/>.</summary>
     /// <returns>The rest of it.</returns>
     public static string[] UseIfAsked(string[] args)
     {
-        if (args is not [ListedCommand.SpellArgument, .. var rest]) return args;
-        UseOnConsole();
-        return rest;
+        if (args.Contains(ListedCommand.SpellArgument)) UseOnConsole();
+        return Array.FindAll(args, argument => argument != ListedCommand.SpellArgument);
     }
 
     /// <summary>A text in the tool's spelling. JSON is data, and stays as it is.</summary>
