@@ -44,6 +44,10 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
             else Add(Fate.Carried, subject, record, to);
             if (differs && pass == ExportPass.Write) Interlocked.Increment(ref _written);
         }
+        catch (SiteLocalRowException error)
+        {
+            Leave($"{subject}, rows of another class", record, error.Message);
+        }
         catch (Exception error) when (error is FormatException or StateUnreadableException or StateNotKeptException)
         {
             Leave(subject, record, error.Message);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActiveActive.Arbitration;
@@ -129,8 +130,8 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
         if (local is not null)
             step.Leave(
                 $"{local.Type}, site-local '{row.Name}'", new GrainId(local.Type, grain.Key),
-                $"{row.Place} has one row for it and for {grain}, and --partial overwrites that. If the two classes never have the same "
-                + "key, nothing is lost. Otherwise give each a database of its own");
+                $"if it exists, it is in the row of {grain} in {row.Place}, and --partial destroys it for good. If the two classes never "
+                + "have the same key, nothing is lost. Otherwise give each a database of its own");
         return step.Pass == ExportPass.Write ? CallAsync(row, grain, replace) : Task.CompletedTask;
     }
 
@@ -144,7 +145,7 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
         }
         catch (OutcomeUnknownException) when (local is not null)
         {
-            throw new StateNotKeptException(
+            throw new SiteLocalRowException(
                 $"its row in {row.Place} has the site-local '{row.Name}' of a {local.Type}: give each class a database of its own");
         }
 
@@ -165,3 +166,7 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
         }
     }
 }
+
+/// <summary>A state's row has a site-local state of another class. That has its own remedy, so it is counted apart.</summary>
+[SuppressMessage("Design", "CA1064", Justification = "It never leaves the page that it was thrown in.")]
+internal sealed class SiteLocalRowException(string message) : Exception(message);

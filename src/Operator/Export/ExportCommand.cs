@@ -15,6 +15,7 @@ namespace ActiveActive.Operator.Export;
 /// <param name="access">Finds the arbiter.</param>
 internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, OwnershipAccess> access)
 {
+    private const string Refused = "Nothing was written. Follow the remedies above, or give up that data: --partial.";
     private const string StaysPaused = "The application is paused: run this again to go on, or add --cancel to let it run.";
 
     /// <summary>Listing a site's store, or waiting for a slow database, can take this long.</summary>
@@ -60,10 +61,11 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
             }
 
             sites.RequireAll();
+            await sites.TryTablesAsync(stop).ConfigureAwait(false);
             if (!parsed.GetValue(_plan)) return await ExportAsync(screen, sites, parsed.GetValue(_partial), stop).ConfigureAwait(false);
             var plan = await sites.PlanAsync("plan", "planning", stop).ConfigureAwait(false);
             var blocks = plan.Blocks(parsed.GetValue(_partial), mayResolve: true);
-            return End(screen, plan, blocks, "This is only the plan: nothing was changed.");
+            return End(screen, plan, blocks, "This is only the plan: none of your data was changed.");
         }
         finally
         {
@@ -73,15 +75,26 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
 
     private static async Task<int> ExportAsync(Screen screen, ExportingSites sites, bool isPartial, CancellationToken stop)
     {
-        const string Refused = "Nothing was written. Follow the remedies above, or go on without that data: --partial.";
-        await sites.TryTablesAsync(stop).ConfigureAwait(false);
         // An application that cannot be exported is not paused for it.
         var plan = await sites.PlanAsync(sites.WasPaused ? "plan" : "prepare", "planning", stop).ConfigureAwait(false);
         if (plan.Blocks(isPartial, mayResolve: true))
             return End(screen, plan, isFailure: true, sites.WasPaused ? $"{Refused} {StaysPaused}" : Refused);
         screen.Line("pausing the application; until 'operator export --cancel' it stays paused, even if this command is interrupted");
+        try
+        {
+            return await PauseAndWriteAsync(screen, sites, isPartial, stop).ConfigureAwait(false);
+        }
+        catch (AdminException)
+        {
+            screen.Line("The application may be paused: run this again to go on, or add --cancel to let it run.");
+            throw;
+        }
+    }
+
+    private static async Task<int> PauseAndWriteAsync(Screen screen, ExportingSites sites, bool isPartial, CancellationToken stop)
+    {
         var unsaved = await sites.PauseAsync(isPartial, stop).ConfigureAwait(false);
-        plan = await sites.PlanAsync("plan", "planning again", stop).ConfigureAwait(false);
+        var plan = await sites.PlanAsync("plan", "planning again", stop).ConfigureAwait(false);
         if (unsaved is not null) plan.Add("all", unsaved);
         if (plan.Blocks(isPartial))
         {

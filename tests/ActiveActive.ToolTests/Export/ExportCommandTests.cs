@@ -59,8 +59,9 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     {
         await using var application = await OnOrleansTablesAsync();
         await application.MoveInAsync();
-        string[] keys = ["012", "0012", "of two classes", "alone"];
-        foreach (var key in keys) await IncrementAsync(application.Sites.A.Grains, key);
+        // Only the hash of a key tells the last four apart.
+        string[] shared = ["012", "0012", "of two classes"], apart = ["alone", "0", $"{Guid.Empty:N}", "name", "0+name"];
+        foreach (var key in shared.Concat(apart)) await IncrementAsync(application.Sites.A.Grains, key);
         await application.Sites.B.Grains.Script<PageWorker>("of two classes").DoAsync(g => g.IncrementAsync());
 
         var (refused, partial) = (await application.ExportAsync(), await application.ExportAsync("--partial"));
@@ -69,7 +70,8 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         string[] said = ["site a: test.Declared, 'page' (3,", "site a: test.PageWorker, 'page' (1,", "has one row", "Nothing was written"];
         Assert.All(said, line => Assert.Contains(line, refused.Text, StringComparison.Ordinal));
         await using var plain = await application.StartPlainAsync();
-        Assert.Equal(["False 0", "False 0", "False 0", "True 1"], await Task.WhenAll(keys.Select(key => CountAsync(plain.Grains, key))));
+        foreach (var key in shared) Assert.Equal("False 0", await CountAsync(plain.Grains, key));
+        foreach (var key in apart) Assert.Equal("True 1", await CountAsync(plain.Grains, key));
     }
 
     [Fact]
@@ -80,10 +82,10 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         await IncrementAsync(application.Sites.A.Grains, "0ab");
         await application.Sites.A.Grains.Script<PageElsewhere>("AB").DoAsync(g => g.IncrementAsync());
 
-        var (code, text) = await application.ExportAsync();
+        var (code, text) = await application.ExportAsync("--plan");
 
         Assert.Equal(1, code);
-        string[] said = ["site a: test.Declared, 'page' (1,", "site a: test.PageElsewhere, 'page' (1,", "Nothing was written"];
+        string[] said = ["site a: test.Declared, 'page' (1,", "site a: test.PageElsewhere, 'page' (1,", "has one row"];
         Assert.All(said, line => Assert.Contains(line, text, StringComparison.Ordinal));
     }
 
@@ -106,7 +108,7 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         string[] said =
         [
             "site a: test.LocalPage, site-local 'page' (1, such as test.LocalPage/both)",
-            "site a: test.Declared, 'page' (1, such as test.Declared/of another class)", "Nothing was written",
+            "site a: test.Declared, 'page', rows of another class (1, such as test.Declared/of another class)", "Nothing was written",
         ];
         Assert.All(said, line => Assert.Contains(line, refused.Text, StringComparison.Ordinal));
 
