@@ -4,7 +4,7 @@ CREATE TABLE OrleansStorage
 (
     GrainIdHash integer NOT NULL, GrainIdN0 bigint NOT NULL, GrainIdN1 bigint NOT NULL, GrainTypeHash integer NOT NULL,
     GrainTypeString text NOT NULL, GrainIdExtensionString text, ServiceId text NOT NULL, PayloadBinary bytea, Version integer NOT NULL,
-    UNIQUE NULLS NOT DISTINCT (ServiceId, GrainTypeString, GrainIdN0, GrainIdN1, GrainIdExtensionString)
+    UNIQUE NULLS NOT DISTINCT (ServiceId, GrainTypeString, GrainIdHash, GrainIdN0, GrainIdN1, GrainIdExtensionString)
 );
 CREATE TABLE Reminders
 (
@@ -15,7 +15,7 @@ CREATE TABLE Reminders
 INSERT INTO OrleansQuery
 SELECT key, replace(replace(text,
     'THE_STATE', 'ServiceId = @ServiceId AND GrainTypeString = @GrainTypeString AND GrainIdN0 = @GrainIdN0 AND GrainIdN1 = @GrainIdN1
-        AND GrainIdExtensionString IS NOT DISTINCT FROM @GrainIdExtensionString'),
+        AND GrainIdExtensionString IS NOT DISTINCT FROM @GrainIdExtensionString AND GrainIdHash = @GrainIdHash'),
     'SELECT REMINDERS', 'SELECT GrainId, ReminderName, StartTime, Period, Version FROM Reminders WHERE ServiceId = @ServiceId')
 FROM (VALUES
     ('ReadFromStorageKey', 'SELECT PayloadBinary, now() AS ReadTime, Version FROM OrleansStorage WHERE THE_STATE'),
