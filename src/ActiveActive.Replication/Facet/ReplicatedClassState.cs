@@ -148,7 +148,8 @@ internal sealed class ReplicatedClassState<T>(
 
     /// <summary>
     /// A site that came after an export may have this very state in its database, which would add up with itself. A row that an earlier
-    /// site has too is always left out, since a restore forgets the export. Only the operator knows whether another is an older export's.
+    /// site has too is always left out, since a backup may be older than the export. Only the operator knows whether another row is an
+    /// older export's.
     /// </summary>
     /// <exception cref="StateUnreadableException">One may be.</exception>
     private async Task<List<(SiteId Site, T? State)>> WithoutCopiesAsync(

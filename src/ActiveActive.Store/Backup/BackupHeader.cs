@@ -40,6 +40,10 @@ public sealed record BackupHeader
     /// <summary>The sites that were removed; null for none.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string[]? Removed { get; set; }
+
+    /// <summary>Whether an export had begun, so that the application's providers may have copies of its data.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool WasExported { get; set; }
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>

@@ -9,6 +9,8 @@ namespace ActiveActive.Operator.Backup;
 /// <summary>What an installation knows about its data, on its way into a backup and out of it (O8).</summary>
 internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Removed, IReadOnlyList<SiteId> Far)
 {
+    public bool WasExported { get; private init; }
+
     public static async Task<BackupNotes> ReadAsync(INoteTables store, IArbiter? arbiter, CancellationToken cancellationToken)
     {
         var kinds = StateKinds.NotesAmong(await store.ReadAsync(Register.Classes, cancellationToken).ConfigureAwait(false));
@@ -23,7 +25,10 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
             await new DataNotes(arbiter).ExchangeKindsAsync(new Dictionary<string, string>(), cancellationToken).ConfigureAwait(false);
         foreach (var (name, value) in agreed) kinds.TryAdd(name, value);
         var listing = (await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing;
-        return new(kinds, [.. ListedSites.RemovedIn(listing)], new SiteChanges(listing).Followers);
+        return new(kinds, [.. ListedSites.RemovedIn(listing)], new SiteChanges(listing).Followers)
+        {
+            WasExported = listing.Any(entry => entry.Key == OwnershipKeys.Export),
+        };
     }
 
     /// <summary>A site whose store takes part in the restore is not removed.</summary>
@@ -34,6 +39,9 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
             await store.RegisterAsync(Register.Classes, name, value, isNew: true, cancellationToken).ConfigureAwait(false);
         if (arbiter is not null)
             await new DataNotes(arbiter).ExchangeKindsAsync(backup.Kinds ?? [], cancellationToken).ConfigureAwait(false);
+        // Never as a pause: the export that is to follow has to begin with the restored data (O11).
+        if (arbiter is not null && backup.WasExported)
+            await arbiter.PutOnceAsync(OwnershipKeys.Export, ExportPause.Encode(ExportStage.Over), cancellationToken).ConfigureAwait(false);
         var removal = new SiteRemoval("restore", $"removed before backup {backup.Id}", backup.BeganAt);
         foreach (var site in (backup.Removed ?? []).Select(SiteId.Parse).Except(sites))
         {

@@ -51,7 +51,7 @@ public sealed class LateSiteImportTests
         var older = Row(1);
         await DatabaseOf(a).WriteStateAsync("visits", GrainId.Create(OneType, "older"), older, Stop);
 
-        // So far the arbiter knows of no export, as after a restore.
+        // So far the arbiter knows of no export, as after the restore of an earlier backup.
         Assert.Equal((2, 12), (await VisitAsync(b, "exported"), await VisitAsync(b, "own")));
 
         await ExportPause.SetAsync(sites.World.Arbiter, ExportStage.Draining, Stop);

@@ -145,10 +145,24 @@ public sealed class BackupStoreTests : IAsyncLifetime
         Assert.Equal(expected, await RestoreAsync(A, [(A, _garnet.ConnectionString)], arbiter: null));
     }
 
-    /// <summary>Backs up a store with a little of each kind of state.</summary>
-    private async Task BackUpAFewAsync()
+    /// <summary>O11: the application's databases still have the exported rows, which must not be imported as somebody's own.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Restore_OfABackupAfterAnExport_KnowsOfItAndIsNotPaused(bool wasExported)
     {
-        var arbiter = new VolatileArbiter();
+        if (_redis.Missing is not null) Assert.Skip(_redis.Missing);
+        var (before, fresh) = (new VolatileArbiter(), new VolatileArbiter());
+        if (wasExported) await ExportPause.SetAsync(before, ExportStage.Closed, Cancelled);
+        await BackUpAFewAsync(before);
+
+        await RestoreAsync(_garnet, fresh);
+
+        Assert.Equal(wasExported ? ExportStage.Over : ExportStage.Never, (await ExportPause.ReadAsync(fresh, Cancelled)).Stage);
+    }
+
+    /// <summary>Backs up a store with a little of each kind of state.</summary>
+    private async Task BackUpAFewAsync(VolatileArbiter? arbiter = null)
+    {
+        arbiter ??= new();
         await using (var strong = Strong(_redis, arbiter)) await (await WriteChain.BeginAsync(strong, arbiter)).WriteAsync(50);
         await using (var replicated = await ConnectAsync(_redis)) await WriteAsync(replicated, "cart/1", "state", operations: 1);
         await BackupFile.WriteAsync(
