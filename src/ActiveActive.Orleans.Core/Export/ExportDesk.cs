@@ -56,9 +56,9 @@ internal sealed class ExportDesk(
     /// <summary>Does one page of a part.</summary>
     /// <exception cref="ActiveActiveException">The page cannot be read; safe to repeat.</exception>
     public async Task<StepReport> StepAsync(
-        string pass, string kind, int part, string? after, HashSet<ulong> disputed, CancellationToken cancellationToken)
+        string pass, string kind, int part, string? after, HashSet<ulong> disputed, bool isPartial, CancellationToken cancellationToken)
     {
-        var step = new ExportStep(Parse("pass", pass, Enum.GetValues<ExportPass>()), disputed, cancellationToken);
+        var step = new ExportStep(Parse("pass", pass, Enum.GetValues<ExportPass>()), disputed, cancellationToken) { IsPartial = isPartial };
         if (part < 0 || part >= Parts.GetValueOrDefault(kind))
             throw new InvalidRequestException("part", $"there is no part {part} of '{kind}'.");
         if (step.UsesProviders && Pause.Stage != ExportStage.Closed)

@@ -38,8 +38,8 @@ internal static class ExportHosting
         export.MapPost("/sweep", (CancellationToken stop) => Desk().SweepAsync(stop));
         export.MapPost(
                 "/{pass}/{kind}/{part:int}",
-                (string pass, string kind, int part, string? after, [FromBody] HashSet<ulong> disputed, CancellationToken stop) =>
-                    Desk().StepAsync(pass, kind, part, after, disputed, stop))
+                (string pass, string kind, int part, string? after, bool partial, [FromBody] HashSet<ulong> rows, CancellationToken stop) =>
+                    Desk().StepAsync(pass, kind, part, after, rows, partial, stop))
             .WithMetadata(new RequestSizeLimitAttribute(MostRequestBytes));
 
         ExportDesk Desk() => services.GetRequiredService<ExportDesk>();

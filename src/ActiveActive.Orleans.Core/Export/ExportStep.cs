@@ -7,7 +7,7 @@ namespace ActiveActive.Silo.Export;
 internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, CancellationToken cancellationToken)
 {
     /// <summary>The command asks for four pages at once, and a provider's pool of connections has to serve them all.</summary>
-    public const int AtOnce = 8;
+    private const int AtOnce = 8;
 
     /// <summary>Libraries make up any number of grain types.</summary>
     private const int MostLines = 200;
@@ -20,14 +20,18 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
 
     public ExportPass Pass => pass;
 
+    /// <summary>Whether the operator has given up what cannot be carried.</summary>
+    public bool IsPartial { get; init; }
+
     public bool UsesProviders => pass >= ExportPass.Write;
 
     public CancellationToken Stopping => cancellationToken;
 
     /// <summary>Runs some work for each record, a few at a time.</summary>
-    public Task ForEachAsync<T>(IEnumerable<T> records, Func<T, Task> work) => Parallel.ForEachAsync(
-        records, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
-        async (record, _) => await work(record));
+    public static Task ForEachAsync<T>(IEnumerable<T> records, Func<T, Task> work, CancellationToken stop) => Parallel.ForEachAsync(
+        records, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = stop }, async (one, _) => await work(one));
+
+    public Task ForEachAsync<T>(IEnumerable<T> records, Func<T, Task> work) => ForEachAsync(records, work, cancellationToken);
 
     /// <summary>Carries one record. If it cannot be carried, or fails, that is counted and holds up no other.</summary>
     /// <param name="subject">Its kind, of which there are few.</param>

@@ -127,6 +127,10 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
 
     private Task ReplaceAsync(ExportStep step, ProviderRow row, GrainId grain, ClassState? local, Func<Task> replace)
     {
+        // The plan takes a read that fails for a row of another class, so it misses this one if the database was away.
+        if (local is not null && step is { Pass: ExportPass.Write, IsPartial: false })
+            throw new SiteLocalRowException(
+                $"its row in {row.Place} may have the site-local '{row.Name}' of a {local.Type}, and was left alone: run the export again");
         if (local is not null)
             step.Leave(
                 $"{local.Type}, site-local '{row.Name}'", new GrainId(local.Type, grain.Key),

@@ -39,15 +39,15 @@ internal sealed class TableTrial(ProviderReader reader)
         IEnumerable<ClassState> states, IdSpan key, CancellationToken cancellationToken)
     {
         var seen = new ConcurrentDictionary<ClassState, string>();
-        await Parallel.ForEachAsync(
-            states, new ParallelOptions { MaxDegreeOfParallelism = ExportStep.AtOnce, CancellationToken = cancellationToken },
-            async (state, _) =>
-            {
-                // A state of another class is unreadable each time, and a lost connection hardly twice.
-                var found = await AskAsync(state);
-                if ((found == Unreadable ? await AskAsync(state) : found) is { } row) seen[state] = row;
-            });
+        await ExportStep.ForEachAsync(states, NoteAsync, cancellationToken);
         return seen;
+
+        async Task NoteAsync(ClassState state)
+        {
+            // A state of another class is unreadable each time, and a lost connection hardly twice.
+            var found = await AskAsync(state);
+            if ((found == Unreadable ? await AskAsync(state) : found) is { } row) seen[state] = row;
+        }
 
         Task<string?> AskAsync(ClassState state) =>
             (Task<string?>)Look.MakeGenericMethod(state.Row.Type).Invoke(this, [state.Row, new GrainId(state.Type, key)])!;

@@ -51,7 +51,8 @@ internal sealed class ExportingSites
         foreach (var (silo, site) in _sites)
         {
             _screen.Line($"site {site.Site}: trying the providers");
-            await AskAsync<int>(silo, HttpMethod.Post, "export/trial", stop).ConfigureAwait(false);
+            var same = await AskAsync<int>(silo, HttpMethod.Post, "export/trial", stop).ConfigureAwait(false);
+            if (same > 0) _screen.Line($"  tables that are also known by another name: {same}");
         }
     }
 
@@ -73,11 +74,11 @@ internal sealed class ExportingSites
     }
 
     /// <summary>Runs one pass over all data. The sites take turns, since they may use one database.</summary>
-    public async Task<ExportTally> WalkAsync(string pass, string doing, CancellationToken stop)
+    public async Task<ExportTally> WalkAsync(string pass, string doing, CancellationToken stop, bool isPartial = false)
     {
-        var tally = new ExportTally();
-        foreach (var (silo, site) in _sites) await WalkAsync(silo, site, new(pass, doing, tally), stop).ConfigureAwait(false);
-        return tally;
+        var walk = new Walk(pass, doing, new()) { IsPartial = isPartial };
+        foreach (var (silo, site) in _sites) await WalkAsync(silo, site, walk, stop).ConfigureAwait(false);
+        return walk.Tally;
     }
 
     /// <summary>Has all of the application's grains save and deactivate, and keeps them so.</summary>
@@ -138,15 +139,15 @@ internal sealed class ExportingSites
             parts, new ParallelOptions { MaxDegreeOfParallelism = PartsAtOnce, CancellationToken = stop }, async (part, token) =>
         {
             var disputed = JsonSerializer.Serialize(_disputed.GetValueOrDefault(site.Site)?[part] ?? []);
+            var path = $"export/{walk.Pass}/{part}?partial={walk.IsPartial}";
             for (var query = ""; query is not null && Interlocked.Read(ref failures) < MostFailures;)
             {
-                var page = await AskAsync<Page>(silo, HttpMethod.Post, $"export/{walk.Pass}/{part}{query}", token, disputed)
-                    .ConfigureAwait(false);
+                var page = await AskAsync<Page>(silo, HttpMethod.Post, path + query, token, disputed).ConfigureAwait(false);
                 walk.Add(site.Site, part, page);
                 Interlocked.Add(ref failures, page.Lines.Where(line => line.Fate == ExportLine.Failed).Sum(line => line.Count));
                 var sum = Interlocked.Add(ref records, page.Lines.Sum(line => line.Count));
                 Tell($"  {sum:N0} records in {Volatile.Read(ref done)} of {parts.Length} parts, {walk.Tally.Written:N0} rows changed");
-                query = page.Next is null ? null : $"?after={Uri.EscapeDataString(page.Next)}";
+                query = page.Next is null ? null : $"&after={Uri.EscapeDataString(page.Next)}";
             }
 
             Interlocked.Increment(ref done);
@@ -181,6 +182,8 @@ internal sealed class ExportingSites
 
     private sealed record Walk(string Pass, string Doing, ExportTally Tally, RowLedger? Rows = null)
     {
+        public bool IsPartial { get; init; }
+
         public void Add(string site, string part, Page page)
         {
             foreach (var line in page.Lines) Tally.Add(site, line);

@@ -1,6 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.Operator.Export;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
 using ActiveActive.Silo.Export;
@@ -128,6 +129,10 @@ public sealed class ExportTests
         await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
         await application.MoveInAsync();
         var (b, stop) = (application.Sites.B, TestContext.Current.CancellationToken);
+        var a = application.Sites.A.Memory.Arbiter;
+        a.OnCall = change => change?.Writes is [{ Key: OwnershipKeys.Export }] ? ArbiterFault.Refuse : ArbiterFault.None;
+        Assert.Contains("may be paused: run this again", (await application.ExportAsync()).Text, StringComparison.Ordinal);
+        a.OnCall = null;
         Assert.Equal(0, (await application.ExportAsync()).Code);
 
         await RestartWithoutArbiterAsync();

@@ -1,3 +1,4 @@
+using ActiveActive.Silo.Export;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Merging;
 using ActiveActive.Tests.Sharing;
@@ -117,6 +118,29 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         await using var plain = await application.StartPlainAsync();
         Assert.Equal(["True 2", "True 2", "True 1"], await Task.WhenAll(keys.Select(key => CountAsync(plain.Grains, key))));
         Assert.True((await ReadRowAsync<LocalSumAsPage>(plain.Grains.ServiceProvider, "page", "of another class")).RecordExists);
+    }
+
+    /// <summary>As when the database was away during the plan.</summary>
+    [Fact]
+    public async Task Write_MeetsASiteLocalRowThatNoPlanHasNamed_LeavesItAlone()
+    {
+        await using var application = await OnOrleansTablesAsync();
+        application.Without.Clear();
+        await application.MoveInAsync();
+        var (a, stop) = (application.Sites.A, TestContext.Current.CancellationToken);
+        foreach (var key in (string[])["both", "both"]) await IncrementAsync(a.Grains, key);
+        await a.Grains.Script<LocalPage>("both").DoAsync(g => g.IncrementAsync());
+        var desk = a.Services.GetRequiredService<ExportDesk>();
+        await desk.PauseAsync("closed", stop);
+        await desk.SweepAsync(stop);
+
+        var pages = await Task.WhenAll(Enumerable.Range(0, desk.Describe().Parts["strong"])
+            .Select(group => desk.StepAsync("write", "strong", group, after: null, [], isPartial: false, stop)));
+
+        var line = Assert.Single(pages.SelectMany(page => page.Lines));
+        Assert.Equal(("left", "test.Declared/both"), (line.Fate, line.Example));
+        await using var plain = await application.StartPlainAsync();
+        Assert.Equal("True 1", await CountAsync(plain.Grains, "both"));
     }
 
     [Theory, InlineData(true), InlineData(false)]
