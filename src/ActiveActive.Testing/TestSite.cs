@@ -128,6 +128,8 @@ public sealed class TestSite
     /// <summary>The services of one silo.</summary>
     internal IServiceProvider ServicesOf(int silo) => _silos[silo]!.Services;
 
+    internal IEnumerable<IServiceProvider> RunningSilos => _silos.Select(silo => silo?.Services).OfType<IServiceProvider>();
+
     /// <summary>Starts one silo, unless it runs.</summary>
     internal async Task StartSiloAsync(int silo, CancellationToken cancellationToken = default) =>
         _silos[silo] ??= await StartAsync(silo, cancellationToken).ConfigureAwait(false);

@@ -69,4 +69,7 @@ internal interface IReplica
 internal interface IActivatedReplica : IReplica, ILifecycleParticipant<IGrainLifecycle>
 {
     IRememberedState Memory { get; }
+
+    /// <summary>Ends when the store has answered all that it was asked. On the grain's scheduler.</summary>
+    Task InFlight { get; }
 }

@@ -66,6 +66,8 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     IRememberedState IActivatedReplica.Memory => Memory;
 
+    Task IActivatedReplica.InFlight => _pump ?? Task.CompletedTask;
+
     public ILogger Logger => _logger;
 
     public int Partition => _partition;

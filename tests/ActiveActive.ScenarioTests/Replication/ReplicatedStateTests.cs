@@ -40,16 +40,12 @@ public sealed class ReplicatedStateTests
         })));
 
         await sites.UntilIdenticalAsync();
-        // A grain shows a merge only after its store has it (G8).
         for (var i = 0; i < 5; i++)
         {
-            foreach (var site in new[] { sites.A, sites.B })
-            {
-                await Until.AnswerAsync($"80 words at {site.Id}", () => Words(site, $"set/{i}").Read(), words => words.Length == 80);
-                await Until.AnswerAsync($"a sum of 80 at {site.Id}", () => Tally(site, $"tally/{i}").Read(), sum => sum == 40 * 3 - 40);
-            }
-
+            Assert.Equal(80, (await Words(sites.A, $"set/{i}").Read()).Length);
             Assert.Equal(await Words(sites.A, $"set/{i}").Read(), await Words(sites.B, $"set/{i}").Read());
+            Assert.Equal(40 * 3 - 40, await Tally(sites.A, $"tally/{i}").Read());
+            Assert.Equal(40 * 3 - 40, await Tally(sites.B, $"tally/{i}").Read());
         }
     }
 

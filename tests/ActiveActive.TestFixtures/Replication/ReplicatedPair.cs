@@ -44,7 +44,7 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
         }
     }
 
-    /// <summary>Waits until both stores hold the same grains with the same bytes, and nothing waits to be shipped (G2).</summary>
+    /// <summary>Waits until both stores hold the same bytes, their grains show them, and nothing waits to be shipped (G2).</summary>
     public async Task UntilIdenticalAsync()
     {
         IReadOnlyDictionary<string, string> a = new Dictionary<string, string>(), b = a;
@@ -64,6 +64,8 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
                 $"{error.Message} Differing: {string.Join(", ", differing.Take(10))}; dirty {await A.DirtyAsync()} "
                 + $"and {await B.DirtyAsync()}", error);
         }
+
+        await Task.WhenAll(A.WhenAnsweredAsync(a.Keys), B.WhenAnsweredAsync(b.Keys)).WaitAsync(LastResort.Limit);
     }
 
     /// <summary>
@@ -98,6 +100,9 @@ internal abstract class ReplicatedSite
 
     public IGrainFactory Grains => Services.GetRequiredService<IGrainFactory>();
 
+    /// <summary>The services of each silo that runs.</summary>
+    protected abstract IEnumerable<IServiceProvider> Silos { get; }
+
     public static IWordsGrain Words(ReplicatedSite site, string key) => site.Grains.GetGrain<IWordsGrain>(key);
 
     public static ITallyGrain Tally(ReplicatedSite site, string key) => site.Grains.GetGrain<ITallyGrain>(key);
@@ -116,6 +121,16 @@ internal abstract class ReplicatedSite
                 foreach (var key in page) states[key] = Convert.ToHexString((await store.ReadStateAsync(key)).State.Span);
         return states;
     }
+
+    /// <summary>A grain shows a merge only once it has the store's answer (G8), and a test can read the store before that.</summary>
+    public Task WhenAnsweredAsync(IEnumerable<string> keys) => Task.WhenAll(
+        Silos.SelectMany(silo => keys.Select(silo.GetRequiredService<ReplicationRuntime>().Directory.Find))
+            .OfType<IActivatedReplica>().Where(replica => replica.IsActive).Select(replica =>
+            {
+                var inFlight = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+                replica.Context.Scheduler.QueueAction(() => inFlight.SetResult(replica.InFlight));
+                return inFlight.Task.Unwrap();
+            }));
 
     public async Task<long> DirtyAsync() =>
         (await (await ReaderAsync()).CountAsync(Enumerable.Range(0, ReplicatedKeys.Partitions))).Sum(c => c.Dirty);

@@ -108,6 +108,8 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
 
         public override IServiceProvider Services => site.Services;
 
+        protected override IEnumerable<IServiceProvider> Silos => site.RunningSilos;
+
         public IServiceProvider ServicesOf(int silo) => site.ServicesOf(silo);
 
         public async Task UseRedisAsync()

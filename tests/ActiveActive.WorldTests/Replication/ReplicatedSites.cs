@@ -97,6 +97,8 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
 
         public override IServiceProvider Services => _silos.First(s => s is not null)!.App.Services;
 
+        protected override IEnumerable<IServiceProvider> Silos => _silos.OfType<SiloHost>().Select(silo => silo.App.Services);
+
         private Site Peer => sites.A == this ? sites.B : sites.A;
 
         public void Plan(int silos)
