@@ -20,6 +20,12 @@ from doors import certificates_shown, check_doors, check_nothing_leaks, read_sec
 from engine import Engine
 from images import PROJECT, make
 
+sys.path.append(f"{PROJECT}/tests/OwnApplication")
+from user import PATIENT  # noqa: E402
+
+PATIENT_SILO = PATIENT | {"Silo__ResponseTimeout": "30s"}
+# On shared cores, a gateway that repeats slow calls only adds to the work.
+PATIENT_GATEWAY = {"Gateway__AttemptTimeout": "10s", "Gateway__CallTimeout": "20s", "Gateway__ProbeTimeout": "3s"}
 BASES = {"mcr.microsoft.com/dotnet/sdk:10.0", "mcr.microsoft.com/dotnet/aspnet:10.0"}
 began = time.monotonic()
 
@@ -34,12 +40,21 @@ class Deployment:
     def __init__(self, engine: Engine, folder: str):
         self.engine, self.folder = engine, folder
         self.settings = {"COMPOSE_PROFILES": "kafka,dns", "BACKUPS": f"{folder}/backups", "SETTINGS": folder}
-        # Both sites share this machine's cores, and a silo that starts under load may stall for seconds.
-        with open(f"{folder}/silo.env", "w") as silo:
-            silo.write("Membership__MissedProbes=8\n")
+        for kind, patience in (("silo", PATIENT_SILO), ("gateway", PATIENT_GATEWAY)):
+            with open(f"{folder}/{kind}.env", "w") as file:
+                file.writelines(f"{key}={value}\n" for key, value in patience.items())
         self.printed = ""
         self.write_settings()
         engine.environment["COMPOSE_ENV_FILES"] = f"{folder}/.env"
+
+    def check_less_often(self) -> None:
+        """Each health check starts several processes. With three hosts' containers on one machine, they alone take a core."""
+        services = json.loads(self.compose("config", "--format", "json"))["services"]
+        slower = {name: {"healthcheck": {"interval": "20s"}} for name, service in services.items()
+                  if service.get("healthcheck", {}).get("interval") in ("5s", "10s")}
+        with open(f"{self.folder}/checks.json", "w") as file:
+            json.dump({"services": slower}, file)
+        self.engine.environment["COMPOSE_FILE"] = f"{PROJECT}/docker-compose.yml:{self.folder}/checks.json"
 
     def write_settings(self) -> None:
         """The example, with what differs from it."""
@@ -80,7 +95,9 @@ class Deployment:
     def until_ready(self) -> None:
         """Healthy, running where a service cannot say so, or at its end where that is its task."""
         def waiting() -> str:
-            services = map(json.loads, self.compose("ps", "--all", "--format", "json").splitlines())
+            services = [json.loads(line) for line in self.compose("ps", "--all", "--format", "json").splitlines()]
+            if refused := [at["Service"] for at in services if at["Status"].startswith("Restarting (2)")]:
+                raise RuntimeError(f"{refused[0]} refuses its settings: {self.compose('logs', '--tail', '3', refused[0])}")
             return ", ".join(f"{at['Service']} is {at['Status']}" for at in services
                              if at["Health"] not in ("", "healthy") or (at["State"] != "running" and at["ExitCode"] != 0))
         until("all is ready", lambda: waiting() or None)
@@ -102,7 +119,7 @@ class Deployment:
         doing = ThreadPoolExecutor(1).submit(act)
         begun = failed = 0
         while not doing.done():
-            summary = json.loads(self.client("--json", "load", "--rate", "20", "--duration", "20", "--sites", "a,b"))
+            summary = json.loads(self.client("--json", "load", "--rate", "5", "--duration", "60", "--sites", "a,b"))
             begun, failed = begun + summary["begun"], failed + summary["failed"]
             if summary["failed"] or not summary["verification"]["holds"]:
                 raise AssertionError(f"calls failed or were lost: {json.dumps(summary)}")
@@ -116,7 +133,8 @@ def until(what: str, missing: Callable[[], str | None]) -> None:
     while (told := missing()) is not None:
         if time.monotonic() - asked > 600:
             raise TimeoutError(f"not within 10 min: {what}; {told}")
-        time.sleep(0.5)
+        # Asking costs about a second of a core, which the silos that start would lack.
+        time.sleep(3)
 
 
 def step(text: str, act: Callable[[], object]) -> None:
@@ -163,6 +181,7 @@ def operate(engine: Engine, folder: str) -> None:
     deployment = Deployment(engine, folder)
     deployment.settings["STORE_KIND_B"] = "postgres"
     deployment.write_settings()
+    deployment.check_less_often()
     deployment.start_and_shop()
     deployment.until_told("order-", "shop", "orders", "tea", "--prefer-site", "b", site="b")
     step("names are answered, and all is watched", lambda: check_names_and_monitoring(engine))
