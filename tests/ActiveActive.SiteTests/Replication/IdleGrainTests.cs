@@ -63,7 +63,7 @@ public sealed class IdleGrainTests
         await Moody(sites.A, "blocks").Add("one");
         await Moody(sites.A, "beside").Add("two");
 
-        await sites.UntilIdenticalAsync();
+        await sites.UntilStoresAreIdenticalAsync();
         Assert.Equal(["two"], await Moody(sites.B, "beside").Read());
         blocked.Release();
         await call;

@@ -47,6 +47,14 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
     /// <summary>Waits until both stores hold the same bytes, their grains show them, and nothing waits to be shipped (G2).</summary>
     public async Task UntilIdenticalAsync()
     {
+        var keys = await UntilStoresAreIdenticalAsync();
+        await Task.WhenAll(A.WhenAnsweredAsync(keys), B.WhenAnsweredAsync(keys)).WaitAsync(LastResort.Limit);
+    }
+
+    /// <summary>The same without asking the grains, one of which may block.</summary>
+    /// <returns>The keys of their states.</returns>
+    public async Task<string[]> UntilStoresAreIdenticalAsync()
+    {
         IReadOnlyDictionary<string, string> a = new Dictionary<string, string>(), b = a;
         try
         {
@@ -65,7 +73,7 @@ internal abstract class ReplicatedPair<TSite> where TSite : ReplicatedSite
                 + $"and {await B.DirtyAsync()}", error);
         }
 
-        await Task.WhenAll(A.WhenAnsweredAsync(a.Keys), B.WhenAnsweredAsync(b.Keys)).WaitAsync(LastResort.Limit);
+        return [.. a.Keys];
     }
 
     /// <summary>
