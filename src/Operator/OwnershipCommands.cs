@@ -101,7 +101,7 @@ internal sealed class OwnershipCommands
                     {
                         group = g.Group.Value, epoch = g.Record.Epoch.Value, holder = g.Record.Holder?.Silo,
                         inSync = g.Record.InSync.Select(m => m.ToString()), closed = OwnershipRepair.IsClosed(g.Record),
-                        preferredSite = g.Record.PreferredSite.Value
+                        preferredSite = g.Record.BelongsIn.Value
                     })
                 },
                 console =>
@@ -112,7 +112,7 @@ internal sealed class OwnershipCommands
                             Tables.Text(group.Value), Tables.Text(record.Epoch.Value), Tables.Text(record.Holder?.Silo),
                             Tables.Text(OwnershipRepair.IsClosed(record)
                                 ? "closed: see 'operator repair'" : string.Join(' ', record.InSync)),
-                                Tables.Text(record.PreferredSite.Value));
+                                Tables.Text(record.BelongsIn.Value));
                     console.Write(table);
                 });
             return ClientProgram.Ok;

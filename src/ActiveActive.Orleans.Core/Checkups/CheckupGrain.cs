@@ -26,7 +26,8 @@ internal sealed class SiteCheckup(
         Checkup.AddTo(silo.Services);
         silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<IRefusalLog, RefusalLog>()
             .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>()
-            .AddSingleton<IConcernSource, SharingConcerns>().AddSingleton<IConcernSource, ExportConcerns>();
+            .AddSingleton<IConcernSource, SharingConcerns>().AddSingleton<IConcernSource, ExportConcerns>()
+            .AddSingleton<IConcernSource, HomeSiteConcerns>();
         silo.AddGrainService<CheckupService>();
     }
 

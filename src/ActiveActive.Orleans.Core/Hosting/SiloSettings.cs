@@ -169,6 +169,7 @@ public sealed record SiloSettings(
             Memory = memory,
         };
         far.Validate(settings, problems);
+        StrongSectionValidator.ValidateHomeSite(settings, problems);
         problems.ThrowIfAny();
         var security = SiloSecurity.Read(settings, tls, problems);
         problems.ThrowIfAny();

@@ -18,6 +18,7 @@ internal static class StrongHosting
             options.Groups = section.Groups;
             options.Sites.Add(settings.Site);
             foreach (var peer in settings.Peers) options.Sites.Add(peer);
+            if (section.HomeSite.Length > 0 && settings.Peers.Count > 0) options.HomeSite = SiteId.Parse(section.HomeSite);
             options.Timings = Timings(section, settings.Arbiter);
             options.MaxStateBytes = section.MaxStateBytes;
             options.Format = section.Format;
@@ -59,6 +60,10 @@ public sealed class StrongSection
     /// <summary>Number of ownership groups, as they were created: 1 to 1024. The same at every silo, for the life of the data.</summary>
     [Description("number of ownership groups that were created; the same in both sites")]
     public int Groups { get; set; } = 64;
+
+    /// <summary>The site that should own all groups, the same at every silo; empty, and the sites share them.</summary>
+    [Description("site that should own all groups, so that no call between grains crosses; empty: the sites share them")]
+    public string HomeSite { get; set; } = "";
 
     /// <summary>How long a renewed lease is good for; the same at every silo. A lost owner is replaced a little later than this.</summary>
     [Description("lease duration; a lost owner is replaced shortly after this; the same in both sites")]
@@ -143,6 +148,14 @@ public sealed class StrongSection
 /// <summary>Validates section <c>Strong</c>, which is ignored without an arbiter.</summary>
 internal static class StrongSectionValidator
 {
+    /// <summary>A site without peers, as on a developer's machine, owns everything whatever it is called.</summary>
+    public static void ValidateHomeSite(SiloSettings settings, ConfigurationProblems problems)
+    {
+        if (settings.Strong.HomeSite is not { Length: > 0 } home || settings.Peers.Count == 0) return;
+        string[] near = [.. settings.Peers.Append(settings.Site).Order().Select(site => site.Value).Except([settings.FarSite.Site])];
+        problems.Require(near.Contains(home), "Strong:HomeSite", home, $"one of the sites {string.Join(", ", near)}, or empty for none.");
+    }
+
     public static void Validate(StrongSection section, ArbiterOptions arbiter, ConfigurationProblems problems)
     {
         if (arbiter.Kind.Length == 0) return;

@@ -176,9 +176,12 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         };
     }
 
-    private Task MoveAsync(OwnershipOutput wanted) => wanted is RenewEpoch spent
-        ? HandOvers.RenewEpochAsync(spent.Group)
-        : HandOvers.RebalanceAsync(((RebalanceGroup)wanted).Group, _services.GetRequiredService<DeployedClasses>().RunsResidents);
+    private Task MoveAsync(OwnershipOutput wanted) => wanted switch
+    {
+        RebalanceGroup(var group, var to) when to != Site => HandOvers.TryMoveAsync(group, [new(to)]),
+        RebalanceGroup(var group, _) => HandOvers.RebalanceAsync(group, _services.GetRequiredService<DeployedClasses>().RunsResidents),
+        _ => HandOvers.RenewEpochAsync(((RenewEpoch)wanted).Group),
+    };
 
     private async Task CheckStoreAsync(IStrongStore store, CancellationToken cancellationToken)
     {

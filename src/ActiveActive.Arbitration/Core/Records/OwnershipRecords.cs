@@ -135,6 +135,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     /// <summary>The sites that the silo's settings name; null for one or two, if the arbiter knows no others.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<SiteId>? Sites { get; set; }
+
+    /// <summary>The home site that its settings name; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SiteId? HomeSite { get; set; }
 }
 
 /// <summary>Who holds a group, and whose stores have all of it.</summary>
@@ -151,6 +155,13 @@ public sealed record GroupRecord(
     /// <summary>Fields written by newer code; preserved by every change, not for use.</summary>
     [JsonExtensionData]
     public IDictionary<string, JsonElement>? Newer { get; set; }
+
+    /// <summary>The home site, once the group has been there; else null.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SiteId? HomeSite { get; set; }
+
+    /// <summary>Where a failback takes it. <see cref="PreferredSite"/> is kept for the day that there is no home site any more.</summary>
+    internal SiteId BelongsIn => HomeSite ?? PreferredSite;
 
     /// <summary>Whether this very store is in the set.</summary>
     public bool Has(InSyncMember member) => InSync.Contains(member);

@@ -29,9 +29,10 @@ public sealed record ProbeStore : OwnershipOutput;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HoldGroup(GroupHolder Holder) : OwnershipOutput;
 
-/// <summary>Another silo of this site should hold a group: deactivate its grains, then call <see cref="SiloOwnership.HandOver"/>.</summary>
+/// <summary>Another silo should hold a group: deactivate its grains, then call <see cref="SiloOwnership.HandOver"/>.</summary>
 /// <param name="Group">The group.</param>
-internal sealed record RebalanceGroup(GroupId Group) : OwnershipOutput;
+/// <param name="To">This site, or the home site.</param>
+internal sealed record RebalanceGroup(GroupId Group, SiteId To) : OwnershipOutput;
 
 /// <summary>The session is over and this incarnation with it; the silo needs a new one, with a new nonce.</summary>
 /// <param name="Reason">Why.</param>

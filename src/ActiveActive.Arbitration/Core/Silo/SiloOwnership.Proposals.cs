@@ -112,18 +112,23 @@ public sealed partial class SiloOwnership
     /// </summary>
     private void Rebalance(MonotonicTime now)
     {
-        if (_isLeaving || _timings.RebalanceAfter == TimeSpan.Zero || _handOvers.Count > 0 || now - _rebalancedAt < _timings.RenewEvery)
-            return;
+        if (_isLeaving || _handOvers.Count > 0 || now - _rebalancedAt < _timings.RenewEvery) return;
         _rebalancedAt = now;
+        if (SendHome(now) || _timings.RebalanceAfter == TimeSpan.Zero) return;
         foreach (var group in _holders.Keys.Order(Comparer<GroupId>.Create((x, y) => x.Value.CompareTo(y.Value))))
         {
             if (Candidate(group, _self.Site, now) is not { } first || Weight(group, first.Silo) >= Weight(group, _self.Silo)) continue;
-            if (now - _view.Session(first.Site, first.Silo)!.FirstSeenAt < _timings.RebalanceAfter) continue;
-            if (TargetOf(group, _self.Site, now) is null || now < _putOffUntil.GetValueOrDefault(group, now)) continue;
-            if (AsksToRebalance) _output.Add(new RebalanceGroup(group));
-            else HandOver(group, _self.Site, now);
-            return;
+            if (TryRebalance(group, _self.Site, now)) return;
         }
+    }
+
+    private bool TryRebalance(GroupId group, SiteId to, MonotonicTime now)
+    {
+        if (TargetOf(group, to, now) is not { } target || now < _putOffUntil.GetValueOrDefault(group, now)) return false;
+        if (now - _view.Session(target.Site, target.Silo)!.FirstSeenAt < _timings.RebalanceAfter) return false;
+        if (AsksToRebalance) _output.Add(new RebalanceGroup(group, to));
+        else HandOver(group, target, now);
+        return true;
     }
 
     private void Propose(MonotonicTime now)
@@ -141,6 +146,7 @@ public sealed partial class SiloOwnership
                 IsLeaving = _isLeaving && !isDone,
                 TakesFormatTwo = TakesFormatTwo,
                 HasSubleases = HasSubleases,
+                HomeSite = HomeSite,
                 Stores = _stores.Working is not 1 and var stores ? stores : null,
                 Sites = _sites.Count > 2 || _view.Sites?.Known.All(_sites.Contains) == false ? _sites : null,
             });
@@ -217,6 +223,10 @@ public sealed partial class SiloOwnership
             else if (holder.WantedSet(now) is { } wanted)
             {
                 plan.ChangeGroup(group, revision, record.With(wanted));
+            }
+            else if (HasOutdatedHome(record, now) && !IsInDoubt(group))
+            {
+                plan.ChangeGroup(group, revision, record with { HomeSite = HomeSite });
             }
         }
     }
@@ -337,7 +347,7 @@ public sealed partial class SiloOwnership
     /// </summary>
     private TimeSpan Patience(GroupId group, GroupRecord record, MonotonicTime now)
     {
-        var home = record.Holder?.Site ?? record.PreferredSite;
+        var home = record.Holder?.Site ?? HomeSite ?? record.PreferredSite;
         var rivals = home == _self.Site ? [home] : record.InSync.Select(m => m.Site).Where(site => site != home);
         var rank = rivals.SelectMany(site => LiveSilos(site, record, now))
             .OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)

@@ -360,7 +360,10 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private SiloOwnership CreateOwnership() =>
         new(new SiloIncarnation(Site, Silo, Convert.ToHexStringLower(System.Security.Cryptography.RandomNumberGenerator.GetBytes(8))),
             [.. Options.Sites], Options.Timings)
-        { AsksToRebalance = true, HasSubleases = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite };
+        {
+            AsksToRebalance = true, HasSubleases = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite,
+            HomeSite = Options.HomeSite,
+        };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
     private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);

@@ -75,6 +75,12 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         lock (engine.Gate) return engine.Machine.Members.Count;
     }
 
+    /// <inheritdoc cref="SiloOwnership.FindOtherHome"/>
+    public SeenSession? FindOtherHome()
+    {
+        lock (engine.Gate) return engine.Machine.FindOtherHome(engine.Now);
+    }
+
     /// <summary>What is recorded of one group; null when none is.</summary>
     public GroupOwnership? Find(GroupId group)
     {
@@ -92,7 +98,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             record.Holder?.Silo ?? string.Empty,
             [.. record.InSync.Select(m => new InSyncStore(m.Site, m.StoreIncarnation))],
             record.InSyncVersion,
-            record.PreferredSite,
+            record.BelongsIn,
             record.Holder is { } holder && engine.Machine.IsLive(holder, now),
             serves,
             serves ? engine.Machine.LeaseDeadline - now : TimeSpan.Zero,

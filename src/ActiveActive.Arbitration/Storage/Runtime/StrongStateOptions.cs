@@ -21,6 +21,10 @@ public sealed class StrongStateOptions
     /// <summary>The durations ownership rests on.</summary>
     public LeaseTimings Timings { get; set; } = new();
 
+    /// <summary>The site that should own all groups; by default null, and the sites share them.</summary>
+    /// <remarks>It takes effect once every running silo has the same. Failback then returns all groups there.</remarks>
+    public SiteId? HomeSite { get; set; }
+
     /// <summary>
     /// Tick interval of the state machines: 5 ms to half of <see cref="LeaseTimings.ResendEvery"/>, default 100 ms. Shorter detects silence
     /// sooner, but keeps an idle silo busier.
@@ -147,6 +151,8 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
                 $"StrongStateOptions.Sites has {options.Sites.Count} entries: name every site that has a store, 1 to 8 of them.");
         if (options.Sites.Distinct().Count() != options.Sites.Count || options.Sites.Any(s => s.IsNone))
             problems.Add($"StrongStateOptions.Sites is '{string.Join(", ", options.Sites)}': name each site once.");
+        if (options.HomeSite is { } home && (!options.Sites.Contains(home) || home == options.FarSite))
+            problems.Add($"StrongStateOptions.HomeSite is '{home}': use one of the Sites that is not far, or null.");
         try
         {
             options.Timings.Validate();
