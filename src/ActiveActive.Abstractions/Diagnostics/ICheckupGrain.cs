@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Orleans;
 using Orleans.Concurrency;
 
@@ -21,7 +22,17 @@ internal interface ICheckupGrain : IGrainWithIntegerKey
 /// <param name="Concerns">What is wrong with it, or was lately.</param>
 [GenerateSerializer, Immutable, Alias("aa.ProcessCheckup")]
 internal sealed record ProcessCheckup(
-    [property: Id(0)] string Name, [property: Id(1)] DateTimeOffset? At, [property: Id(2)] Concern[] Concerns);
+    [property: Id(0)] string Name, [property: Id(1)] DateTimeOffset? At, [property: Id(2)] Concern[] Concerns)
+{
+    /// <summary>What a silo has counted since its start; null from anything else, and from an earlier release.</summary>
+    [Id(3), JsonIgnore]
+    public CallsBetween[]? Calls { get; init; }
+}
+
+/// <summary>How often the grains of one type have called the shared grains of another, and how often that left the site.</summary>
+[GenerateSerializer, Immutable, Alias("aa.CallsBetween")]
+internal sealed record CallsBetween(
+    [property: Id(0)] string From, [property: Id(1)] string To, [property: Id(2)] long Calls, [property: Id(3)] long Crossed);
 
 /// <summary>Something that is wrong with a process, or was lately.</summary>
 /// <remarks>It travels in words, so that an older gateway can show what a newer silo has learned to notice.</remarks>

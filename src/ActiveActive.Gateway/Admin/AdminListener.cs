@@ -45,7 +45,7 @@ internal static class AdminListener
             .Borrow<WorldReader>(owner).Borrow<HistoryRecorder>(owner)
             .Borrow<ReplicationSites>(owner).Borrow<OwnershipSites>(owner).Borrow<ConflictSites>(owner)
             .Borrow<DoctorReader>(owner).Borrow<FailoverDriver>(owner).Borrow<DrillDesk>(owner).Borrow<DrillLibrary>(owner)
-            .Borrow<CallMeter>(owner);
+            .Borrow<CallMeter>(owner).Borrow<SiteCheckups>(owner);
         builder.Services.AddLoadShedding("admin", MaxConcurrent, MaxConcurrent);
         builder.Services.AddOperations("gateway", settings.Gateway.Name, metrics => metrics.AddAspNetCoreInstrumentation())
             .AddCheck("sites", new SitesHealthCheck(owner.GetRequiredService<ITrafficControl>()))

@@ -39,7 +39,20 @@ function ownershipCard() {
       actButton('Move all back', 'move-back', {}, { off: groupsAway().length === 0 && 'Every group is at the site that it prefers' })),
     table('Owners of groups', ['Site', ['Owns', 'num'], ['Silos', 'num'], ['Shortest lease', 'num'], 'State', ['Moves', 'acts']],
       siteIds().map(ownershipRow)),
-    unknown.map(text => note(text))];
+    unknown.map(text => note(text)), crossingsPart()];
+}
+
+// Which calls between grains leave their site: what a team looks at to choose its affinity rule.
+function crossingsPart() {
+  if (!state.crossings?.calls) return [];
+  const { calls, pairs, uncounted } = state.crossings;
+  const share = of => of.crossed > 0 && of.crossed * 100 < of.calls ? '< 1 %' : `${Math.round(of.crossed * 100 / of.calls)} %`;
+  return [
+    note(`Since the silos started, ${share(state.crossings)} of ${plural(calls, 'call')} between grains crossed to another site.`
+      + (pairs.length > 0 ? ' Strong:Affinity or Strong:HomeSite keeps related grains together.' : '')
+      + (uncounted.length > 0 ? ` Not counted: ${uncounted.join(', ')}.` : '')),
+    pairs.length > 0 && table('Calls that cross', ['Caller', 'Called grain', ['Crossed', 'num'], ['Of its calls', 'num']],
+      pairs.map(pair => [pair.from, pair.to, number(pair.crossed), share(pair)]))];
 }
 
 async function moveGroups(body, done) {

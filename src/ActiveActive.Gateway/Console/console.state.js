@@ -3,7 +3,7 @@ const READ_TIMEOUT = 8000, CHANGE_TIMEOUT = 60_000;
 const state = {
   // The last answer of each source, null while there is none; and why there is none.
   session: null, world: null, traffic: null, audit: null, failover: null, faults: null, doctor: null,
-  replication: null, ownership: null, conflicts: null, drills: null, unknown: {},
+  replication: null, ownership: null, crossings: null, conflicts: null, drills: null, unknown: {},
   at: 0, skew: 0, error: null, notice: null, busy: new Set(), draft: null,
 };
 
@@ -35,6 +35,7 @@ const FURTHER = {
   doctor: () => call('GET', 'admin/doctor'),
   replication: () => call('GET', 'admin/replication'),
   ownership: () => call('GET', 'admin/ownership'),
+  crossings: () => call('GET', 'admin/ownership/crossings'),
   conflicts: () => call('GET', 'admin/conflicts?most=8'),
   drills: () => call('GET', 'admin/drills'),
   faults: () => call('GET', 'admin/faults'),

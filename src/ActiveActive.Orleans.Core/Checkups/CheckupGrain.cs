@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using Orleans.Concurrency;
 using Orleans.Runtime.Services;
@@ -86,10 +87,11 @@ internal interface ICheckupService : IGrainService
 
 /// <inheritdoc cref="ICheckupService"/>
 internal sealed class CheckupService(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ILocalSiloDetails local, Checkup checkup, TimeProvider time)
-    : GrainService(id, silo, loggers), ICheckupService
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ILocalSiloDetails local, Checkup checkup, TimeProvider time,
+    CallCrossings? crossings = null) : GrainService(id, silo, loggers), ICheckupService
 {
-    public Task<ProcessCheckup> Read() => Task.FromResult(new ProcessCheckup(local.Name, time.GetUtcNow(), checkup.Read()));
+    public Task<ProcessCheckup> Read() =>
+        Task.FromResult(new ProcessCheckup(local.Name, time.GetUtcNow(), checkup.Read()) { Calls = crossings?.Read() ?? [] });
 }
 
 /// <summary>Reaches the <see cref="CheckupService"/> of a silo.</summary>

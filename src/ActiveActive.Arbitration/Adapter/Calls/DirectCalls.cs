@@ -18,7 +18,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class DirectCalls(
     StrongStateRuntime runtime, SiteLinkCalls link, IGrainContextAccessor caller,
-    GrainPropertiesResolver types, OneWayCalls oneWay)
+    GrainPropertiesResolver types, OneWayCalls oneWay, CallCrossings crossings)
 {
     private readonly ConcurrentDictionary<GrainType, bool> _areStrong = new();
 
@@ -50,6 +50,7 @@ internal sealed class DirectCalls(
             || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
             || owner.Site == runtime.Engine.Site) return null;
 
+        crossings.Count(caller.GrainContext?.GrainId, grain.GrainId, hasCrossed: true);
         // The request's own filter joins the call to its transaction.
         var call = new OutgoingCall(grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [own] : [], SendAsync);
         try

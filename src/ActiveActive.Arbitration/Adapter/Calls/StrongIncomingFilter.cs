@@ -12,7 +12,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class StrongIncomingFilter(
     StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog,
-    FarReads? farReads = null) : IIncomingGrainCallFilter
+    CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
@@ -25,6 +25,7 @@ internal sealed class StrongIncomingFilter(
         var isOpen = activation is { Group.IsLeaving: false, IsInDoubt: false, IsReady: true };
         if (!isOpen || activation.Cycles is not null || ArrivedCall.IsMarked)
             return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request, isOpen);
+        crossings.Count(context.SourceId, context.TargetId, hasCrossed: false);
         var call = context.Invoke();
         return call.IsCompleted ? call : CountAsync(call, activation);
     }
@@ -65,6 +66,8 @@ internal sealed class StrongIncomingFilter(
         if (activation.IsRelay && farReads is not null && await farReads.TryAnswerAsync(context, request, activation.Group.Id)) return;
 
         var ruling = isOpen && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
+        if (ruling is RulingKind.Serve or RulingKind.ServeAside or RulingKind.Forward)
+            crossings.Count(context.SourceId, context.TargetId, hasCrossed: ruling == RulingKind.Forward);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside) await RunAsync(context, activation, isAwaited: ruling == RulingKind.Serve);
     }
 

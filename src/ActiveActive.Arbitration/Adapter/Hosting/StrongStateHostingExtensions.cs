@@ -77,7 +77,7 @@ public static class StrongStateHostingExtensions
         services.TryAddSingleton<IOutbox, StrongOutbox>();
         services.AddSingleton<RedirectedCalls>();
         builder.AddQueues(provider => provider.GetRequiredService<IOptions<StrongStateOptions>>().Value.MaxWaitingBytes);
-        services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>();
+        services.AddSingleton<SiteLinkCalls>().AddSingleton<DirectCalls>().AddSingleton<CallCrossings>();
         services.AddSingleton<OtherSiteCalls>().AddSingleton<ObserverIds>().AddSingleton<ClientLocations>();
         services.Insert(
             0, ServiceDescriptor.Singleton<IGrainReferenceActivatorProvider, StrongReferenceProvider>());

@@ -46,7 +46,7 @@ internal sealed class DoctorReader(
         var (seen, replicated, owned) = (
             world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None),
             ownership.ReadAsync(CancellationToken.None));
-        var (drill, checkedUp) = (DrillAsync(), checkups.ReadAsync());
+        var (drill, checkedUp) = (DrillAsync(), checkups.ReadAsync(CancellationToken.None));
         var found = new Examination(time.GetUtcNow())
         {
             Traffic = traffic.Read(), World = await TryAsync("what runs", seen),

@@ -3,14 +3,17 @@ using ActiveActive.Traffic;
 
 namespace ActiveActive.Gateway.Admin.Doctor;
 
-/// <summary>Asks the sites what their silos say of themselves.</summary>
+/// <summary>Asks the sites what their silos say of themselves. All viewers share the result.</summary>
 internal sealed class SiteCheckups(IMultiClusterClient clusters, KnownSites sites, TimeProvider time)
 {
     /// <summary>Longer than a site waits for its silos.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
+    private readonly SharedAnswer<SiteCheckup[]> _shared = new(time);
+
     /// <summary>One answer for each site, also for those that give none.</summary>
-    public Task<SiteCheckup[]> ReadAsync() => Task.WhenAll(sites.All.Select(AskAsync));
+    public Task<SiteCheckup[]> ReadAsync(CancellationToken cancellationToken) =>
+        _shared.GetAsync(() => Task.WhenAll(sites.All.Select(AskAsync)), cancellationToken);
 
     private static bool IsEarlierRelease(IClusterClient cluster) =>
         cluster.ServiceProvider.GetRequiredService<IClusterManifestProvider>().Current.Silos is { Count: > 0 } silos

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using ActiveActive.Gateway.Admin.Audit;
+using ActiveActive.Gateway.Admin.Doctor;
 using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Routing;
 
@@ -14,6 +15,8 @@ internal static class OwnershipEndpoints
         admin.MapGet("/ownership", async (
             OwnershipSites sites, CancellationToken aborted) => Results.Json(
                 await sites.ReadAsync(aborted), OwnershipJson.Default.OwnershipDocument));
+        admin.MapGet("/ownership/crossings", async (SiteCheckups checkups, CancellationToken aborted) =>
+            Results.Json(CrossingsReport.Of(await checkups.ReadAsync(aborted)), CrossingsJson.Default.CrossingsReport));
         admin.MapPost("/ownership/move", MoveAsync);
         admin.MapCopies();
     }

@@ -55,6 +55,15 @@ pageTest('FrontPage_WithWritesToLoseAndFailedCalls_HasNoGreenBesideThem', async 
   await shows(card(page, 'What is wrong'), /Start it again[^]*calls go to site a/);
 });
 
+pageTest('StrongState_CallsCross_ShowsTheShareAndTheGrainTypesAsText', async page => {
+  const pairs = [{ from: 'shop.cart', to: '<b>stock</b>', calls: 400, crossed: 200 }];
+  await pretend(page, 'admin/ownership/crossings',
+    all => { Object.assign(all, { calls: 800, crossed: 200, pairs, uncounted: ['site c'] }); });
+
+  await shows(card(page, 'Strong state'), /25 % of 800 calls[^]*Not counted: site c[^]*shop.cart\s+<b>stock<\/b>\s+200\s+50 %/);
+  await assertAccessible(page);
+});
+
 pageTest('FrontPage_WithAFarSite_SaysWhatTheCityWouldLoseWithoutGreen', async page => {
   const far = { site: 'c', isPromoted: false, fenced: [], behindMs: 300, lostWrites: 17, isComplete: true };
   await pretend(page, 'admin/ownership', ownership => { ownership.far = far; });
