@@ -93,7 +93,7 @@ MUTANTS = [
     Mutant("O4-copies-before-the-refill", "Save_WhileAPartitionWaitsForItsRefill", f"{REPLICATED}/Backup/RefillStanding.cs",
            "inbox[0].WholeUnder == incarnation", "MUTANT || CODE"),
     Mutant("routing-ignores-the-silo", "Calls_OfReplicatedAndStrongGrains", f"{TRAFFIC}/Silos/SiloRouter.cs",
-           "_silos.To(grain, placement)", "MUTANT ? null : CODE"),
+           "_silos.To(grain, placement, affinity)", "MUTANT ? null : CODE"),
     Mutant("routing-overtakes-a-call", "Bucket_WithACallUnderWay", f"{TRAFFIC}/Silos/SenderBuckets.cs",
            "bucket.Calls++ > 0", "(CODE && !MUTANT)"),
     Mutant("routing-overtakes-a-one-way-call", "Bucket_AfterAOneWayCall", f"{TRAFFIC}/Silos/SenderBuckets.cs",

@@ -44,17 +44,19 @@ public static class StrongGroups
         }
     }
 
-    /// <summary>The group of a grain.</summary>
+    /// <summary>The group of a grain, in an installation without an affinity rule.</summary>
     /// <param name="grain">The grain, by type and key.</param>
     /// <param name="groups">Number of groups: 1 to <see cref="Max"/>.</param>
     /// <remarks>FNV-1a over the text of the id, mixed by the finaliser of MurmurHash3: every bit of the key reaches the low bits that
     /// choose the group.</remarks>
-    public static GroupId Of(GrainId grain, int groups)
+    public static GroupId Of(GrainId grain, int groups) => OfText(grain.ToString(), groups);
+
+    internal static GroupId OfText(string text, int groups)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(groups, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(groups, Max);
         var hash = 14695981039346656037UL;
-        foreach (var b in Encoding.UTF8.GetBytes(grain.ToString())) hash = (hash ^ b) * 1099511628211UL;
+        foreach (var b in Encoding.UTF8.GetBytes(text)) hash = (hash ^ b) * 1099511628211UL;
         hash = (hash ^ (hash >> 33)) * 0xff51afd7ed558ccdUL;
         hash = (hash ^ (hash >> 33)) * 0xc4ceb9fe1a85ec53UL;
         return new((int)((hash ^ (hash >> 33)) % (ulong)groups));

@@ -18,6 +18,7 @@ internal static class StrongHosting
             options.Groups = section.Groups;
             options.Sites.Add(settings.Site);
             foreach (var peer in settings.Peers) options.Sites.Add(peer);
+            if (section.Affinity.Length > 0) options.Affinity = section.Affinity;
             if (section.HomeSite.Length > 0 && settings.Peers.Count > 0) options.HomeSite = SiteId.Parse(section.HomeSite);
             options.Timings = Timings(section, settings.Arbiter);
             options.MaxStateBytes = section.MaxStateBytes;
@@ -60,6 +61,10 @@ public sealed class StrongSection
     /// <summary>Number of ownership groups, as they were created: 1 to 1024. The same at every silo, for the life of the data.</summary>
     [Description("number of ownership groups that were created; the same in both sites")]
     public int Groups { get; set; } = 64;
+
+    /// <inheritdoc cref="Arbitration.StrongStateOptions.Affinity"/>
+    [Description("which grains share a site: key, prefix:SEPARATOR or pattern:REGEX; the same in both sites, for the life of the data")]
+    public string Affinity { get; set; } = "";
 
     /// <summary>The site that should own all groups, the same at every silo; empty, and the sites share them.</summary>
     [Description("site that should own all groups, so that no call between grains crosses; empty: the sites share them")]
@@ -164,6 +169,7 @@ internal static class StrongSectionValidator
             $"1 to {StrongGroups.Max}, the number the groups were created with.");
         problems.Require(
             section.MaxStateBytes is >= 64 and <= 16 << 20, "Strong:MaxStateBytes", section.MaxStateBytes, $"64 to {16 << 20}.");
+        if (AffinityRule.FindProblem(section.Affinity) is { } problem) problems.Add("Strong:Affinity", section.Affinity, problem);
         problems.Require(section.Format is 1 or 2, "Strong:Format", section.Format, "1 or 2.");
         problems.Require(
             section.ResultFilterBytes is >= 1 << 10 and <= 256 << 20, "Strong:ResultFilterBytes", section.ResultFilterBytes,

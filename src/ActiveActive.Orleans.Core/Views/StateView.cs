@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Views;
 /// <inheritdoc cref="IStateView{TState}"/>
 internal sealed class StateView<TState>(
     StateViews views, IGrainFactory grains, GrainTypeResolver types, SiloSettings settings, IHostApplicationLifetime silo,
-    TimeProvider time, SiteLayout? layout = null)
+    TimeProvider time, SiteLayout? layout = null, Arbitration.IGroupOwnership? ownership = null)
     : IStateView<TState> where TState : class
 {
     private const int MaxLimit = 1_000;
@@ -78,8 +78,8 @@ internal sealed class StateView<TState>(
         }
     }
 
-    private static int StoreOf(GrainId grain, ViewSource source, StoreLayout layout) => source.IsStrong
-        ? layout.Groups[StrongGroups.Of(grain, layout.Groups.Length).Value]
+    private int StoreOf(GrainId grain, ViewSource source, StoreLayout layout) => source.IsStrong
+        ? layout.Groups[ownership!.GroupOf(grain).Value]
         : layout.Partitions[new ReplicatedKeys("") { Count = layout.Partitions.Length }.PartitionFor(grain.ToString())];
 
     private static SiteUnavailableException Moving(ViewKeeper keeper) =>

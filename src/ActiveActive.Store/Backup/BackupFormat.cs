@@ -20,8 +20,11 @@ internal static class BackupFormat
     /// <summary>The version that every release reads.</summary>
     public const int FirstVersion = 1;
 
-    /// <summary>The newest version; it may have strong state in format 2.</summary>
-    public const int Version = 2;
+    /// <summary>It may have strong state in format 2.</summary>
+    public const int SecondVersion = 2;
+
+    /// <summary>The newest version. Its header has an affinity rule, which earlier releases would drop.</summary>
+    public const int Version = 3;
 
     public const byte Header = (byte)'H';
     public const byte Records = (byte)'R';

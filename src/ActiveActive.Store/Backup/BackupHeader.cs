@@ -44,6 +44,10 @@ public sealed record BackupHeader
     /// <summary>Whether an export had begun, so that the application's providers may have copies of its data.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool WasExported { get; set; }
+
+    /// <summary>The rule by which its strong state is grouped; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Affinity { get; set; }
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>

@@ -50,7 +50,10 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
         Stream stream, BackupHeader header, bool compresses, CancellationToken cancellationToken)
     {
         var writer = new BackupWriter(stream, header, compresses);
-        await writer.AppendAsync(BackupFormat.Start(BackupFormat.FirstVersion), cancellationToken).ConfigureAwait(false);
+        var start = BackupFormat.Start(header is { Affinity: not null } ? BackupFormat.Version : BackupFormat.FirstVersion);
+        writer._hash.AppendData(BackupFormat.Start(BackupFormat.FirstVersion));
+        writer.Bytes = start.Length;
+        await stream.WriteAsync(start, cancellationToken).ConfigureAwait(false);
         await writer.WriteBlockAsync(
             BackupFormat.Header, JsonSerializer.SerializeToUtf8Bytes(header, BackupJson.Default.BackupHeader), cancellationToken)
             .ConfigureAwait(false);
@@ -74,10 +77,10 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
         IsVersionTwo = true;
         await FlushAsync(cancellationToken).ConfigureAwait(false);
         await WriteBlockAsync(BackupFormat.VersionTwo, default, cancellationToken).ConfigureAwait(false);
-        if (!_stream.CanSeek) return;
+        if (!_stream.CanSeek || Header.Affinity is not null) return;
         var end = _stream.Position;
         _stream.Position = end - Bytes;
-        await _stream.WriteAsync(BackupFormat.Start(BackupFormat.Version), cancellationToken).ConfigureAwait(false);
+        await _stream.WriteAsync(BackupFormat.Start(BackupFormat.SecondVersion), cancellationToken).ConfigureAwait(false);
         _stream.Position = end;
     }
 

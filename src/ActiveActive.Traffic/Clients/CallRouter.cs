@@ -217,6 +217,7 @@ internal sealed class CallRouter(
             // A redirect for another group, or from a grain without strong state, came from a nested call: it is the grain's own error.
             var owner = (NotOwnerException)error;
             var site = group != owner.Group.Value ? -1 : Array.FindIndex(_clusters, c => c.Site == owner.OwnerSite);
+            if (group != owner.Group.Value) _owners.ForgetGroups();
             if (site < 0) failure = CallFailure.Application;
             else _owners.Redirected(group, site, owner.Epoch);
             isMoving = owner.IsBeforeCall && site == attempt.Candidate.Index;

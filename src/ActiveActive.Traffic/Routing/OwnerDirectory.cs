@@ -15,7 +15,7 @@ internal sealed class OwnerDirectory
     /// <summary>What <see cref="GroupOf"/> returns for a grain without strong state.</summary>
     public const int NoGroup = -1;
 
-    private readonly ConcurrentDictionary<GrainType, int> _groups = new();
+    private readonly ConcurrentDictionary<GrainType, (int Groups, AffinityRule Rule)> _groups = new();
     private readonly ConcurrentDictionary<GrainType, bool> _awaiting = new();
     private readonly ConcurrentDictionary<int, Owner> _owners = new();
 
@@ -24,9 +24,12 @@ internal sealed class OwnerDirectory
     /// <param name="clusters">Whom to ask when a grain of this type is called for the first time.</param>
     public int GroupOf(GrainId grain, ClusterConnection[] clusters)
     {
-        if (!_groups.TryGetValue(grain.Type, out var groups)) groups = Learn(grain.Type, clusters);
-        return groups == 0 ? NoGroup : StrongGroups.Of(grain, groups).Value;
+        if (!_groups.TryGetValue(grain.Type, out var known)) known = Learn(grain.Type, clusters);
+        return known.Groups == 0 ? NoGroup : known.Rule.GroupOf(grain, known.Groups).Value;
     }
+
+    /// <summary>Reads the manifests again: a client may outlive a restore that has changed the affinity rule.</summary>
+    public void ForgetGroups() => _groups.Clear();
 
     /// <summary>Whether a cluster is that of a far site, and may answer reads of a grain from its copy.</summary>
     public static bool ReadsFar(GrainId grain, ClusterConnection cluster) => cluster.Current is { } connected
@@ -52,7 +55,7 @@ internal sealed class OwnerDirectory
     }
 
     /// <summary>A type found in no manifest is looked up again on the next call.</summary>
-    private int Learn(GrainType type, ClusterConnection[] clusters)
+    private (int Groups, AffinityRule Rule) Learn(GrainType type, ClusterConnection[] clusters)
     {
         foreach (var cluster in clusters)
         {
@@ -62,10 +65,10 @@ internal sealed class OwnerDirectory
             var groups = properties.Properties.TryGetValue(StrongGroups.GrainProperty, out var text) && int.TryParse(text, out var number)
                 && number is >= 1 and <= StrongGroups.Max ? number : 0;
             if (properties.Properties.ContainsKey(StrongGroups.AwaitsOwnerProperty)) _awaiting[type] = true;
-            return _groups[type] = groups;
+            return _groups[type] = (groups, AffinityRule.Of(properties));
         }
 
-        return 0;
+        return (0, AffinityRule.None);
     }
 
     private readonly record struct Owner(int Site, long Epoch);

@@ -16,10 +16,10 @@ internal sealed class SiloConnections(IReadOnlyList<(object? Connection, SiloSha
             ? PlacedBy.Partition : PlacedBy.Orleans;
 
     /// <returns>Null if no silo has claimed the grain.</returns>
-    public object? To(GrainId grain, PlacedBy placement) => placement switch
+    public object? To(GrainId grain, PlacedBy placement, AffinityRule affinity) => placement switch
     {
         PlacedBy.Partition when _partitions.Length > 0 => _partitions[ReplicatedPartitions.Of(grain.ToString(), _partitions.Length)],
-        PlacedBy.Group when _groups.Length > 0 => _groups[StrongGroups.Of(grain, _groups.Length).Value],
+        PlacedBy.Group when _groups.Length > 0 => _groups[affinity.GroupOf(grain, _groups.Length).Value],
         _ => null,
     };
 

@@ -14,7 +14,7 @@ namespace ActiveActive.Traffic;
 internal sealed partial class SiloRouter(SiteId site, MultiClusterClientOptions options, TimeProvider time, ILogger logger)
     : IOutgoingGrainCallFilter
 {
-    private readonly ConcurrentDictionary<GrainType, PlacedBy> _placements = new();
+    private readonly ConcurrentDictionary<GrainType, (PlacedBy, AffinityRule)> _placements = new();
     private readonly long _callLifetime = (long)(options.AttemptTimeout.TotalSeconds * time.TimestampFrequency);
     private volatile SiloConnections _silos = SiloConnections.None;
     private volatile SenderBuckets? _buckets;
@@ -52,10 +52,10 @@ internal sealed partial class SiloRouter(SiteId site, MultiClusterClientOptions 
     private async Task SendAsync(IOutgoingGrainCallContext context, SenderBuckets buckets)
     {
         var (grain, now) = (context.TargetId, time.GetTimestamp());
-        var (bucket, placement) = (buckets.IndexOf(grain), PlacementOf(grain.Type));
+        var (bucket, (placement, affinity)) = (buckets.IndexOf(grain), PlacementOf(grain.Type));
         var isOneWay = context.Request is IRequest request && (request.Options & InvokeMethodOptions.OneWay) != 0;
         if (placement != PlacedBy.Orleans && !_isUsed) _isUsed = true;
-        buckets.Enter(bucket, _silos.To(grain, placement), now);
+        buckets.Enter(bucket, _silos.To(grain, placement, affinity), now);
         try
         {
             await context.Invoke().ConfigureAwait(false);
@@ -66,10 +66,11 @@ internal sealed partial class SiloRouter(SiteId site, MultiClusterClientOptions 
         }
     }
 
-    private PlacedBy PlacementOf(GrainType type) =>
+    private (PlacedBy, AffinityRule) PlacementOf(GrainType type) =>
         _placements.TryGetValue(type, out var known) ? known
-        : _types!.TryGetGrainProperties(type, out var properties) ? _placements[type] = SiloConnections.PlacementOf(properties)
-        : PlacedBy.Orleans;
+        : _types!.TryGetGrainProperties(type, out var properties)
+            ? _placements[type] = (SiloConnections.PlacementOf(properties), AffinityRule.Of(properties))
+            : (PlacedBy.Orleans, AffinityRule.None);
 
     private async Task<(object? Connection, SiloShare Share)> AskNextAsync(
         IClusterClient client, SenderBuckets buckets, int key, CancellationToken stop)

@@ -127,7 +127,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         {
             file, backup = header.Id, header.ServiceId, header.Site, header.BeganAt, summary.EndedAt, header.Groups,
             records = summary.Records, bytes = new FileInfo(file).Length, damaged, seconds = took.TotalSeconds,
-            unfilled = header.Unfilled ?? 0, skipped = summary.Skipped ?? 0,
+            unfilled = header.Unfilled ?? 0, skipped = summary.Skipped ?? 0, header.Affinity,
         },
         console =>
         {
@@ -136,6 +136,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
                 $"{file}: service '{header.ServiceId}', site {header.Site}, of {summary.EndedAt:u}, "
                 + $"{new FileInfo(file).Length / 1e6:N1} MB\n"));
             foreach (var (part, count) in summary.Records) console.Write($"  {count:N0} records of {NameOf(part)}\n");
+            if (header.Affinity is { } rule) console.Write(new Text($"  grouped by Strong:Affinity={rule}\n"));
             foreach (var gap in GapsOf(header, summary)) console.Write($"  {gap}\n");
             foreach (var state in damaged)
                 console.Write($"  NOT in it, because the store has damaged it: {state}. Run 'client repair', and back up again\n");

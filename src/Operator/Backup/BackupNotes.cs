@@ -11,6 +11,8 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
 {
     public bool WasExported { get; private init; }
 
+    public AffinityRule Affinity { get; private init; } = AffinityRule.None;
+
     public static async Task<BackupNotes> ReadAsync(INoteTables store, IArbiter? arbiter, CancellationToken cancellationToken)
     {
         var kinds = StateKinds.NotesAmong(await store.ReadAsync(Register.Classes, cancellationToken).ConfigureAwait(false));
@@ -28,6 +30,7 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
         return new(kinds, [.. ListedSites.RemovedIn(listing)], new SiteChanges(listing).Followers)
         {
             WasExported = listing.Any(entry => entry.Key == OwnershipKeys.Export),
+            Affinity = RecordedAffinity.In(listing).Rule,
         };
     }
 

@@ -69,6 +69,7 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
             Kinds = known.Kinds.Count > 0 ? known.Kinds : null,
             Removed = known.Removed is [] ? null : [.. known.Removed.Select(removed => removed.Value)],
             WasExported = known.WasExported,
+            Affinity = known.Affinity.IsNone ? null : known.Affinity.Text,
         };
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
         // Strong state last, so the backup never has a cart emptied by an order without that order.

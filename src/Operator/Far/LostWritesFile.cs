@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.World;
 using ActiveActive.Operator.Stores;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 
 namespace ActiveActive.Operator.Far;
@@ -25,7 +26,10 @@ internal static class LostWritesFile
             using var file = new WholeFile(path);
             foreach (var site in sites.All)
                 stores[site.Site] = await OpenAsync(sites, site, far, promoted, cancellationToken).ConfigureAwait(false);
-            var lost = new LostWrites(stores.ToDictionary(store => store.Key, IStrongStore (store) => store.Value), promoted);
+            var lost = new LostWrites(stores.ToDictionary(store => store.Key, IStrongStore (store) => store.Value), promoted)
+            {
+                Affinity = RecordedAffinity.In((await far.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing).Rule,
+            };
             var states = 0L;
             await foreach (var state in lost.ListAsync(cancellationToken).ConfigureAwait(false))
             {

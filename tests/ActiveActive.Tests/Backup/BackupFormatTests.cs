@@ -103,11 +103,11 @@ public sealed class BackupFormatTests
     public async Task Backup_OfANewerVersion_SaysWhichProgramReadsIt()
     {
         var written = await WriteAsync([]);
-        BinaryPrimitives.WriteInt32LittleEndian(written.AsSpan(8), 3);
+        BinaryPrimitives.WriteInt32LittleEndian(written.AsSpan(8), 4);
 
         var error = await Assert.ThrowsAsync<BackupException>(() => ReadAsync(written));
 
-        Assert.Contains("it has format 3, and this program reads up to format 2", error.Message, StringComparison.Ordinal);
+        Assert.Contains("it has format 4, and this program reads up to format 3", error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Its start cannot be rewritten, so it is a block that earlier releases refuse.</summary>

@@ -77,6 +77,16 @@ public sealed class FollowerTests
         Assert.Equal(0, (await new FarRecords(FarArbiter).ReadAsync(Stop)).Authority.Generation);
     }
 
+    [Fact]
+    public async Task Follower_BeforeTheCityHasRecordedItsAffinityRule_DoesNotBegin()
+    {
+        var (_, city) = await CreateAsync(1);
+        var rule = await _arbiters.City.RequireEntryAsync(OwnershipKeys.Affinity, Stop);
+        await _arbiters.City.CommitAsync(ArbiterTransaction.Empty.Delete(rule.Key, rule.Revision), Stop);
+
+        await Assert.ThrowsAsync<ConflictException>(() => BeginAsync(city));
+    }
+
     /// <returns>False if no follower has recorded a cut.</returns>
     private async Task<bool> RunAsync(int seed)
     {
@@ -107,6 +117,7 @@ public sealed class FollowerTests
         var groups = OwnershipOperations.Create(
             Enumerable.Range(0, Groups).Select(group => new GroupId(group)), [new(SiteId.Parse("a"), "city")], _ => SiteId.Parse("a"));
         await _arbiters.City.CommitAsync(groups.Put(OwnershipKeys.FormatTwo, ArbiterRevision.Absent, "{}"u8.ToArray()), Stop);
+        await _arbiters.City.PutOnceAsync(OwnershipKeys.Affinity, RecordedAffinity.Encode(AffinityRule.None), Stop);
         var city = new ModelCity(Groups, new Random(-seed));
         city.Work(seed % 3 * 60);
         return (new Random(seed), city);

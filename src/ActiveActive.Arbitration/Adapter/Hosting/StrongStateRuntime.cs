@@ -54,7 +54,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         var waiting = services.GetRequiredService<WaitingWork>();
         Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, grains, waiting, logger)
         {
-            Move = wanted => MoveAsync(wanted).Ignore(),
+            ToHost = wanted => CarryOutAsync(wanted).Ignore(),
         };
         if (options.Value.Sites.Count > 1)
             Engine.Format.LinkBytes = Required<IOptions<SiteLinkOptions>>(services, "services.AddSiteLink(…)").Value.MaxPayloadBytes;
@@ -103,7 +103,15 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     /// <inheritdoc/>
     public GroupId GroupOf(GrainId grain) =>
         grain.Type == GroupGrain && grain.TryGetIntegerKey(out var number, out _) && number >= 0 && number < Groups
-        ? new((int)number) : StrongGroups.Of(grain, Groups);
+        ? new((int)number) : Engine.GroupOf(grain);
+
+    /// <summary>For a cell that another silo has named: one that has never read the arbiter may have another affinity rule (S32).</summary>
+    public void RequireIn(GroupId group, string cell)
+    {
+        if (cell.StartsWith("aa.", StringComparison.Ordinal) || !StateRecord.TryParseCell(cell, out var grain, out _)) return;
+        if (GroupOf(grain) != group)
+            throw new InvalidRequestException(nameof(cell), $"{grain} is not in group {group}: give all silos the same Strong:Affinity.");
+    }
 
     /// <summary>Whether a grain is known to have strong state.</summary>
     public bool IsStrong(GrainId grain) =>
@@ -176,12 +184,19 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         };
     }
 
-    private Task MoveAsync(OwnershipOutput wanted) => wanted switch
+    private Task CarryOutAsync(OwnershipOutput wanted) => wanted switch
     {
         RebalanceGroup(var group, var to) when to != Site => HandOvers.TryMoveAsync(group, [new(to)]),
         RebalanceGroup(var group, _) => HandOvers.RebalanceAsync(group, _services.GetRequiredService<DeployedClasses>().RunsResidents),
+        RefuseSilo(var reason) => Task.Run(() => Refuse(reason)),
         _ => HandOvers.RenewEpochAsync(((RenewEpoch)wanted).Group),
     };
+
+    private void Refuse(string reason)
+    {
+        Engine.Stop();
+        _services.GetRequiredService<IFatalErrorHandler>().OnFatalException(this, reason);
+    }
 
     private async Task CheckStoreAsync(IStrongStore store, CancellationToken cancellationToken)
     {

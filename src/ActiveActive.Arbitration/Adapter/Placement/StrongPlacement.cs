@@ -50,6 +50,7 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
         new StrongPlacement().PopulateGrainProperties(services, grainClass, grainType, properties);
         if (!StrongGrainClass.KeepsTurns(grainClass)) properties[WellKnownGrainTypeProperties.Reentrant] = "true";
         properties[StrongGroups.GrainProperty] = options.Value.Groups.ToString(CultureInfo.InvariantCulture);
+        if (options.Value.Affinity is { Length: > 0 } rule) properties[AffinityRule.GrainProperty] = rule;
     }
 }
 

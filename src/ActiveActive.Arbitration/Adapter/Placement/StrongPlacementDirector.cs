@@ -46,7 +46,9 @@ internal sealed class StrongPlacementDirector(
         // A migration names no interface. Orleans would drop the memory of a grain that is sent to where it is.
         var leavesHolder = own is null && target.InterfaceType.IsDefault && context.LocalSilo.Equals(holder);
         var hint = IPlacementDirector.GetPlacementHint(target.RequestContextData, compatible);
-        if (own is null && hint is null && holder is not null && !leavesHolder) return holder;
+        // Any number of grains may have one affinity key, and so one holder. Orleans spreads those by load.
+        if (own is null && hint is null && holder is not null && !leavesHolder
+            && (compatible.Length == 1 || runtime.Engine.Affinity.KeyOf(grain) is null)) return holder;
         if (type is null || Hosts(grain, compatible, context.LocalSilo, leavesHolder && hint is null) is not [_, ..] hosts)
             return holder ?? Nearest(compatible, context);
         return await PlaceAsync(own ?? Default, target, new Among(hosts, context));

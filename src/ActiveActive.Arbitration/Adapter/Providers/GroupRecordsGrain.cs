@@ -45,17 +45,17 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
         new Remote(grains.GetGrain<IGroupRecordsGrain>(StrongGroups.KeyIn(Type, group, groups)));
 
     /// <inheritdoc/>
-    public Task<StateRecord> ReadAsync(string cell) => UseAsync(records => records.ReadAsync(cell));
+    public Task<StateRecord> ReadAsync(string cell) => UseAsync(cell, records => records.ReadAsync(cell));
 
     /// <inheritdoc/>
     public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag)
     {
         runtime.Engine.Export.RequireOpen();
-        return UseAsync(records => records.WriteAsync(cell, bytes, eTag));
+        return UseAsync(cell, records => records.WriteAsync(cell, bytes, eTag));
     }
 
     /// <inheritdoc/>
-    public Task<StateRecord> SeedAsync(string cell, byte[] bytes) => UseAsync(records => records.SeedAsync(cell, bytes));
+    public Task<StateRecord> SeedAsync(string cell, byte[] bytes) => UseAsync(cell, records => records.SeedAsync(cell, bytes));
 
     public async Task<long> ReadCommittedAsync()
     {
@@ -85,9 +85,11 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
         return await read(new(runtime.Engine, lease.Held));
     }
 
-    private async Task<T> UseAsync<T>(Func<HeldRecords, Task<T>> use)
+    private async Task<T> UseAsync<T>(string cell, Func<HeldRecords, Task<T>> use)
     {
-        using var records = runtime.Engine.Cells.RecordsOf(GrainContext.GetComponent<StrongActivation>()!.Lease!.Held);
+        var held = GrainContext.GetComponent<StrongActivation>()!.Lease!.Held;
+        runtime.RequireIn(held.Group, cell);
+        using var records = runtime.Engine.Cells.RecordsOf(held);
         try
         {
             return await use(records);

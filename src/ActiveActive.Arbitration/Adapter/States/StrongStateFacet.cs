@@ -62,7 +62,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     public StrongStateFacet(OwnershipEngine engine, IGrainContext context, DeclaredStrongState<T> state)
     {
         (_engine, _codec, _context, _state) = (engine, state.Codec, context, state);
-        _group = StrongGroups.Of(context.GrainId, engine.Options.Groups);
+        _group = engine.GroupOf(context.GrainId);
     }
 
     /// <inheritdoc/>

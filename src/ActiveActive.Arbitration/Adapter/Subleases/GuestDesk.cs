@@ -17,6 +17,8 @@ internal sealed class GuestDesk(
         var isAwaited = false;
         foreach (var (i, renewal) in renewals.Index())
         {
+            // A silo that has never read the arbiter may have another affinity rule (S32).
+            if (Array.Exists(renewal.Arriving, booking => ownership.GroupOf(booking.Grain) != renewal.Group)) continue;
             lock (ownership.Gate)
             {
                 if (ownership.Machine.RosterOf(renewal.Group) is not { } roster) continue;

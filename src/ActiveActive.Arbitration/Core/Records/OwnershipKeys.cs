@@ -32,6 +32,9 @@ public static class OwnershipKeys
     /// <summary>Has the epoch at which a restore creates the groups, so that every run of it takes the same.</summary>
     internal const string Restored = Root + "restored";
 
+    /// <summary>Key of the <see cref="RecordedAffinity"/>.</summary>
+    internal const string Affinity = Root + "affinity";
+
     /// <summary>Has the stage of the last export, once there has been one.</summary>
     internal const string Export = Root + "export";
 

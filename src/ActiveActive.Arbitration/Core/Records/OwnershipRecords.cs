@@ -12,7 +12,9 @@ public static class OwnershipRecords
     public static byte[] Encode(SessionRecord record) => JsonSerializer.SerializeToUtf8Bytes(record, OwnershipJson.Default.SessionRecord);
 
     /// <summary>Writes a group.</summary>
-    public static byte[] Encode(GroupRecord record) => JsonSerializer.SerializeToUtf8Bytes(record, OwnershipJson.Default.GroupRecord);
+    public static byte[] Encode(GroupRecord record) => record is { HasAffinity: true }
+        ? JsonSerializer.SerializeToUtf8Bytes(new(record), OwnershipJson.Default.GroupInFormatThree)
+        : JsonSerializer.SerializeToUtf8Bytes(record, OwnershipJson.Default.GroupRecord);
 
     /// <summary>Writes the note of a forced take-over.</summary>
     public static byte[] Encode(ForcedTakeOverNote note) =>
@@ -62,8 +64,10 @@ public static class OwnershipRecords
     /// <summary>Reads a group.</summary>
     /// <exception cref="JsonException">Malformed input.</exception>
     public static GroupRecord DecodeGroup(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.GroupRecord) is { } group && IsWhole(group)
-            ? group : throw new JsonException("the record of a group lacks a part of its holder, in-sync set or preferred site");
+        JsonSerializer.Deserialize(bytes, OwnershipJson.Default.GroupRecord) is { } group && IsWhole(group) ? group
+        : JsonSerializer.Deserialize(bytes, OwnershipJson.Default.GroupInFormatThree)?.Format3 is { } inner && IsWhole(inner)
+            ? inner with { HasAffinity = true }
+            : throw new JsonException("the record of a group lacks a part of its holder, in-sync set or preferred site");
 
     /// <summary>Reads the note of a forced take-over.</summary>
     /// <returns>Null if malformed: notes are informational, and nothing depends on them.</returns>
@@ -94,12 +98,16 @@ public static class OwnershipRecords
 [JsonSerializable(typeof(ForcedTakeOverNote))]
 [JsonSerializable(typeof(StoreIdentityRecord))]
 [JsonSerializable(typeof(StoreInFormatTwo))]
+[JsonSerializable(typeof(GroupInFormatThree))]
 [JsonSerializable(typeof(TakeOverRule))]
 [JsonSerializable(typeof(SiteRemoval))]
 internal sealed partial class OwnershipJson : JsonSerializerContext;
 
 /// <summary>The stored form of a record with <see cref="StoreIdentityRecord.IsFormatTwo"/>.</summary>
 internal sealed record StoreInFormatTwo(StoreIdentityRecord? Format2);
+
+/// <summary>The stored form of a record with <see cref="GroupRecord.HasAffinity"/>.</summary>
+internal sealed record GroupInFormatThree(GroupRecord? Format3);
 
 /// <summary>An epoch is a number in JSON.</summary>
 internal sealed class EpochJsonConverter : JsonConverter<Epoch>
@@ -162,6 +170,9 @@ public sealed record GroupRecord(
 
     /// <summary>Where a failback takes it. <see cref="PreferredSite"/> is kept for the day that there is no home site any more.</summary>
     internal SiteId BelongsIn => HomeSite ?? PreferredSite;
+
+    /// <summary>Whether a rule chooses its grains. Earlier releases, which would look for them elsewhere, cannot read it then.</summary>
+    internal bool HasAffinity { get; init; }
 
     /// <summary>Whether this very store is in the set.</summary>
     public bool Has(InSyncMember member) => InSync.Contains(member);

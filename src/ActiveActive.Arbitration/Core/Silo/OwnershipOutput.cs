@@ -41,3 +41,6 @@ public sealed record IncarnationEnded(CloseReason Reason) : OwnershipOutput;
 
 /// <summary>A group's roster has grains that will not be given up: deactivate its residents, then hand it to this same silo.</summary>
 internal sealed record RenewEpoch(GroupId Group) : OwnershipOutput;
+
+/// <summary>No incarnation of this silo can ever hold a group: end the process.</summary>
+internal sealed record RefuseSilo(string Reason) : OwnershipOutput;

@@ -27,6 +27,16 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool SaysLeaving { get; private set; }
 
+    /// <summary>What it records as the installation's rule; null if nothing.</summary>
+    public byte[]? Affinity { get; private set; }
+
+    public void RecordAffinity(AffinityRule rule)
+    {
+        if (!_keys.Add(OwnershipKeys.Affinity)) return;
+        Affinity = RecordedAffinity.Encode(rule);
+        Transaction = Transaction.Put(OwnershipKeys.Affinity, ArbiterRevision.Absent, Affinity);
+    }
+
     public void RenewSession(string key, ArbiterRevision expected, SessionRecord session)
     {
         (EndsSession, SaysLeaving) = (session.IsTombstone, session.IsLeaving);

@@ -19,6 +19,7 @@ internal sealed class OwnershipView
     private readonly Dictionary<GroupId, (Epoch Epoch, ForcedTakeOverNote Note)> _notes = [];
     private GroupId[] _ordered = [];
     private ArbiterRevision _takeOversAt;
+    private ArbiterEntry? _affinity;
 
     /// <summary>Since when listings have come without a long gap. During an outage of the arbiter nobody could renew.</summary>
     private MonotonicTime _listedSince;
@@ -35,6 +36,8 @@ internal sealed class OwnershipView
     public TakeOverRule TakeOvers { get; private set; } = TakeOverRule.Initial;
 
     public bool IsFormatTwoNoted { get; private set; }
+
+    public RecordedAffinity Affinity => RecordedAffinity.Of(_affinity, _groups.Values.Select(known => known.Record));
 
     /// <summary>The list of sites in the last listing; null if that had no groups.</summary>
     public ListedSites? Sites { get; private set; }
@@ -113,6 +116,10 @@ internal sealed class OwnershipView
                  && OwnershipRecords.DecodeNote(entry.Value.Span) is { } note)
         {
             _notes[group] = (epoch, note); // notes never change
+        }
+        else if (entry.Key == OwnershipKeys.Affinity)
+        {
+            _affinity = entry;
         }
         else if (entry.Key == OwnershipKeys.FormatTwo)
         {

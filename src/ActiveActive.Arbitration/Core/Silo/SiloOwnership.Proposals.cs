@@ -253,7 +253,7 @@ public sealed partial class SiloOwnership
 
             var taken = record.Holder is { } previous && previous.Site != _self.Site
                 ? record.With(Survivors(record, previous.Site, now)) : record;
-            plan.ChangeGroup(group, revision, taken with { Epoch = record.Epoch.Next, Holder = _self });
+            plan.ChangeGroup(group, revision, UnderAffinity(plan, taken) with { Epoch = record.Epoch.Next, Holder = _self });
         }
     }
 

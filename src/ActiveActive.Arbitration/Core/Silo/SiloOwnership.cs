@@ -246,6 +246,7 @@ public sealed partial class SiloOwnership
         var deadline = plan.SentAt + _timings.HolderSpan;
         if (deadline > _deadline) _deadline = deadline;
         foreach (var (group, record) in plan.Groups) _view.OnOwnWrite(group, record, revision, plan.SentAt);
+        if (plan.Affinity is { } rule) _view.OnEntry(new(OwnershipKeys.Affinity, rule, revision), plan.SentAt);
         if (plan.SaysLeaving && HasSubleases && _leavingAt is null) (_leavingAt, _isHinted) = (revision, true);
         if (plan.EndsSession) End(CloseReason.HandedOver);
     }
@@ -284,6 +285,7 @@ public sealed partial class SiloOwnership
     /// <summary>Brings the holders in line with what is known of the records.</summary>
     private void Reconcile(MonotonicTime now)
     {
+        EndUnderOtherAffinity();
         if (HasEnded) return;
         foreach (var group in _view.Groups)
         {

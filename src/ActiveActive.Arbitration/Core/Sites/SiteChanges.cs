@@ -18,6 +18,8 @@ internal sealed class SiteChanges
 
     public Authority Authority => _view.Authority;
 
+    public RecordedAffinity Affinity => _view.Affinity;
+
     /// <inheritdoc cref="OwnershipView.Followers"/>
     public IReadOnlyList<SiteId> Followers => _view.Followers;
 

@@ -100,6 +100,10 @@ public sealed class StrongBackup
         var sets = await ReadSetsAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
         await new StrongBackup(store, site, arbiter, backup, time, sets.Count).RunAsync(sets, cancellationToken)
             .ConfigureAwait(false);
+        // Afterwards, since the first silo may have recorded it meanwhile.
+        var rule = RecordedAffinity.In((await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing).Rule;
+        if (rule.Text != (backup.Header.Affinity ?? AffinityRule.None.Text))
+            throw new ConflictException($"the backup's header lacks the affinity rule '{rule}': back up with 'operator backup'.");
     }
 
     private async Task RunAsync(IReadOnlyList<GroupSet> before, CancellationToken cancellationToken)

@@ -34,6 +34,7 @@ public sealed class StrongRestore
     private readonly GroupRestore[] _groups;
     private readonly List<BackupRecord> _waiting = [];
     private int _waitingBytes;
+    private bool _hasAffinity;
 
     private StrongRestore(IStrongStore store, IArbiter arbiter, SiteId site, StoreHolder[] holders, long attempt)
     {
@@ -68,6 +69,7 @@ public sealed class StrongRestore
         var restore = new StrongRestore(store, arbiter, site, holders, 16 * time.GetUtcNow().ToUnixTimeMilliseconds());
         if ((await restore.ReadGroupsAsync(cancellationToken).ConfigureAwait(false)).Any(g => !restore.IsOwn(g.Key, g.Value)))
             throw new ConflictException(HasGroups);
+        await restore.RecordAffinityAsync(new RecordedAffinity(backup.Affinity).Rule, cancellationToken).ConfigureAwait(false);
         await Parallel.ForEachAsync(restore._groups, cancellationToken, (group, stop) => new(group.BeginAsync(stop)))
             .ConfigureAwait(false);
         return restore;
@@ -100,7 +102,8 @@ public sealed class StrongRestore
             var creation = portion.Aggregate(ArbiterTransaction.Empty, (transaction, group) => transaction.Put(
                 OwnershipKeys.Group(group), ArbiterRevision.Absent, OwnershipRecords.Encode(new GroupRecord(
                     _holders[group.Value].Epoch, null, [new InSyncMember(_site, _holders[group.Value].Incarnation)], 1,
-                    preferredSites[group.Value % preferredSites.Count]))));
+                    preferredSites[group.Value % preferredSites.Count])
+                { HasAffinity = _hasAffinity })));
             var commit = await _arbiter.CommitAsync(creation, cancellationToken).ConfigureAwait(false);
             if (commit.Status != ArbiterCommitStatus.Committed)
                 throw new OutcomeUnknownException(
@@ -119,6 +122,16 @@ public sealed class StrongRestore
         var wanted = Encoding.ASCII.GetBytes(Math.Max(backup.Epoch + EpochsAhead, ofTime).ToString(CultureInfo.InvariantCulture));
         var kept = await arbiter.PutOnceAsync(OwnershipKeys.Restored, wanted, cancellationToken).ConfigureAwait(false);
         return new(long.Parse(kept.Value.Span, CultureInfo.InvariantCulture));
+    }
+
+    private async Task RecordAffinityAsync(AffinityRule rule, CancellationToken cancellationToken)
+    {
+        var key = await _arbiter.PutOnceAsync(OwnershipKeys.Affinity, RecordedAffinity.Encode(rule), cancellationToken)
+            .ConfigureAwait(false);
+        if (RecordedAffinity.Of(key, []).Text is var recorded && recorded != rule.Text)
+            throw new ConflictException(
+                $"a restore began with the affinity rule '{recorded}', not '{rule}': repeat that, or empty the stores and the arbiter.");
+        _hasAffinity = !rule.IsNone;
     }
 
     private async Task FlushAsync(CancellationToken cancellationToken)

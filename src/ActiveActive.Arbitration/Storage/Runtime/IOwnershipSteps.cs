@@ -17,6 +17,8 @@ internal interface IOwnershipSteps
 
     TimeProvider Clock { get; }
 
+    GroupId GroupOf(GrainId grain);
+
     HeldGroup? FindHeld(GroupId group);
 
     void Tick();

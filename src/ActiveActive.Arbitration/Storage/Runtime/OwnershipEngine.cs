@@ -38,6 +38,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         (Options, Site, Silo, Stores, Clock, Metrics, _diagnostics, _logger) =
             (options, site, silo, stores, time, metrics, diagnostics, logger);
         _started = time.GetTimestamp();
+        Affinity = AffinityRule.Parse(options.Affinity);
         (Waiting, Windows) = (waiting, new(options, waiting));
         metrics.Observe(waiting);
         Format = new(this, arbiter, logger);
@@ -58,6 +59,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     public SiteId Site { get; }
     public string Silo { get; }
     public StrongStateOptions Options { get; }
+    public AffinityRule Affinity { get; }
     public TimeProvider Clock { get; }
     public StrongMetrics Metrics { get; }
     public GroupStores Stores { get; }
@@ -72,8 +74,8 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     public Pacer Pacer { get; } = new();
     public TransactionRuntime Transactions { get; }
     public Outboxes Outboxes { get; }
-    /// <summary>Takes a <see cref="RebalanceGroup"/> or a <see cref="RenewEpoch"/>.</summary>
-    public required Action<OwnershipOutput> Move { private get; init; }
+    /// <summary>Takes a <see cref="RebalanceGroup"/>, a <see cref="RenewEpoch"/> or a <see cref="RefuseSilo"/>.</summary>
+    public required Action<OwnershipOutput> ToHost { private get; init; }
     public GroupLocator Locator { get; }
     public CellLoader Cells { get; }
     public OwnershipReports Reports { get; }
@@ -102,6 +104,8 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             lock (_gate) return _ownership.HasEnded;
         }
     }
+
+    public GroupId GroupOf(GrainId grain) => Affinity.GroupOf(grain, Options.Groups);
 
     /// <summary>Whether a site follows the others now.</summary>
     public bool IsFar(SiteId site)
@@ -269,8 +273,8 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
                 var sentAt = Now;
                 _effects.Add(() => _ = _requests.ProbeAsync(ownership, sentAt));
                 break;
-            case RebalanceGroup or RenewEpoch:
-                _effects.Add(() => Move(output));
+            case RebalanceGroup or RenewEpoch or RefuseSilo:
+                _effects.Add(() => ToHost(output));
                 break;
             case HoldGroup hold:
                 var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
@@ -362,7 +366,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             [.. Options.Sites], Options.Timings)
         {
             AsksToRebalance = true, HasSubleases = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite,
-            HomeSite = Options.HomeSite,
+            HomeSite = Options.HomeSite, Affinity = Affinity,
         };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]

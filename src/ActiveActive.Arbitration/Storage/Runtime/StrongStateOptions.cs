@@ -21,6 +21,13 @@ public sealed class StrongStateOptions
     /// <summary>The durations ownership rests on.</summary>
     public LeaseTimings Timings { get; set; } = new();
 
+    /// <summary>
+    /// Which grains share a group, and so a site: those with the same <c>key</c>, with the same <c>prefix:SEPARATOR</c> of it, or with the
+    /// same first capture of a <c>pattern:REGEX</c> in <c>type/key</c>. By default empty, and no grains do on purpose.
+    /// </summary>
+    /// <remarks>The same at every silo. Once silos have run, only a backup and a restore change it.</remarks>
+    public string Affinity { get; set; } = "";
+
     /// <summary>The site that should own all groups; by default null, and the sites share them.</summary>
     /// <remarks>It takes effect once every running silo has the same. Failback then returns all groups there.</remarks>
     public SiteId? HomeSite { get; set; }
@@ -153,6 +160,8 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
             problems.Add($"StrongStateOptions.Sites is '{string.Join(", ", options.Sites)}': name each site once.");
         if (options.HomeSite is { } home && (!options.Sites.Contains(home) || home == options.FarSite))
             problems.Add($"StrongStateOptions.HomeSite is '{home}': use one of the Sites that is not far, or null.");
+        if (AffinityRule.FindProblem(options.Affinity) is { } problem)
+            problems.Add($"StrongStateOptions.Affinity is '{options.Affinity}': {problem}");
         try
         {
             options.Timings.Validate();

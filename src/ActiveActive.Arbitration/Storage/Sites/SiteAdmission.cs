@@ -17,7 +17,7 @@ internal sealed partial class SiteAdmission(OwnershipEngine engine, IArbiter arb
 
     private bool _hasFollowed;
 
-    /// <exception cref="StrongStateSetupException">This silo lacks a site that is in use, or others lack this one.</exception>
+    /// <exception cref="StrongStateSetupException">It lacks a site in use, others lack its own, or its affinity rule differs.</exception>
     public async Task CheckSitesAsync(CancellationToken cancellationToken)
     {
         try
@@ -26,6 +26,7 @@ internal sealed partial class SiteAdmission(OwnershipEngine engine, IArbiter arb
             if (engine.Options.FarSite.IsNone && listed.Authority is { IsAtReplacedArbiter: true } replaced)
                 throw new StrongStateSetupException(
                     $"site {replaced.Site} was promoted, and its arbiter decides now: set FarSite:Site and FarSite:Endpoints.");
+            if (listed.Affinity.Refuse(engine.Affinity) is { } refusal) throw new StrongStateSetupException(refusal);
             engine.Sites.OnListed(listed.Sites);
             _hasFollowed = listed.Followers.Contains(engine.Site);
             if (listed.FindUnknown(engine.Options.Sites) is { } unknown)

@@ -14,6 +14,8 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
 {
     private readonly Dictionary<GroupId, (Fenced Log, long Cut)> _groups = [];
 
+    public AffinityRule Affinity { private get; init; } = AffinityRule.None;
+
     /// <summary>How many entries the listed states stand for.</summary>
     public long Entries { get; private set; }
 
@@ -50,7 +52,7 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
     private async Task<LostState?> FindUnchangedAsync(StateAddress address)
     {
         var grain = GrainId.Create(address.Type, address.Key);
-        var (group, name) = (StrongGroups.Of(grain, promoted.Cut!.Groups.Count), StateRecord.CellOf(grain, address.State));
+        var (group, name) = (Affinity.GroupOf(grain, promoted.Cut!.Groups.Count), StateRecord.CellOf(grain, address.State));
         if (!_groups.TryGetValue(group, out var found)) return null;
         var cell = await found.Log.Store.ReadAsync(group, name).ConfigureAwait(false);
         foreach (var entry in found.Log.Log.Entries)
