@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using ActiveActive.Arbitration;
 using ActiveActive.Client.Commands;
 using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
 using ActiveActive.Operator.Ownership;
+using ActiveActive.Operator.Regrouping;
 using ActiveActive.Operator.Stores;
 using ActiveActive.Store;
 using Spectre.Console;
@@ -78,17 +80,22 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     private Command Restore()
     {
         var from = new Option<string>("--from") { Description = "backup file", HelpName = "FILE", Required = true };
+        var affinity = new Option<string?>("--affinity")
+        { Description = $"regroup the grains for another Strong:Affinity: {AffinityRule.Forms}", HelpName = "RULE" };
         var command = new Command(
             "restore", "Restore a backup into an empty installation: no silo is running, and the arbiter and all stores are empty. The "
-                + "other site gets its copy once the silos start. Rerun it after a failure.") { from, _site, _withoutStrong };
+                + "other site gets its copy once the silos start. Rerun it after a failure.") { from, _site, _withoutStrong, affinity };
         command.SetAction(async (parsed, stop) =>
         {
             var (began, screen, found) = (TimeProvider.System.GetTimestamp(), common.Screen(parsed), access(parsed));
+            var rule = ReadRule(parsed.GetValue(affinity));
             return await BackupFile.ReadAsync(parsed.GetValue(from)!, async (header, summary, records) =>
             {
                 var arbiter = parsed.GetValue(_withoutStrong) || header.Groups == 0
                     ? null : await ConnectAsync(parsed, stop).ConfigureAwait(false);
                 using var connected = arbiter as IDisposable;
+                if (rule is not null && arbiter is null)
+                    throw new UsageException("--affinity regroups strong state, and this restore has none: leave it out.");
                 var given = await found.LookAsync(arbiter, stop, header.ServiceId).ConfigureAwait(false);
                 if (parsed.GetValue(_site) is null && given.All.All(set => set.Site.Value != header.Site))
                     throw new UsageException(
@@ -97,6 +104,14 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
                 // Without strong state, the other site may already have been restored from its own backup.
                 IReadOnlyList<StoreSet> stores = parsed.GetValue(_withoutStrong) ? [own] : given.All;
                 foreach (var gap in GapsOf(header, summary)) screen.Line(gap);
+                if (rule is not null && rule.Text != (header.Affinity ?? AffinityRule.None.Text))
+                {
+                    var regrouped = new RegroupedBackup(header, records, rule);
+                    header = await TellingAsync(screen, () => regrouped.Progress, regrouped.PlanAsync(stop)).ConfigureAwait(false);
+                    records = regrouped.ReadAsync;
+                }
+
+                if ((rule?.Text ?? header.Affinity) is { } needed) screen.Line($"the silos need Strong:Affinity={needed}");
                 var restore = new SiteRestore(own.Site, stores, arbiter, TimeProvider.System);
                 var states = await TellingAsync(screen, () => restore.Progress, restore.RunAsync(header, records(stop), stop))
                     .ConfigureAwait(false);
@@ -111,6 +126,12 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         });
         return command;
     }
+
+    /// <summary>An empty one is more likely an unset variable than the wish to drop the rule.</summary>
+    private static AffinityRule? ReadRule(string? text) => text is null ? null
+        : (text is "" ? $"use {AffinityRule.Forms}." : AffinityRule.FindProblem(text)) is { } problem
+            ? throw new UsageException($"--affinity is '{text}': {problem}")
+            : AffinityRule.Parse(text);
 
     /// <summary>Fails before any work is done if the arbiter does not answer.</summary>
     private async Task<IArbiter> ConnectAsync(ParseResult parsed, CancellationToken cancellationToken)
@@ -203,13 +224,19 @@ internal static class BackupFile
                 // Each block is verified against its checksum.
             }
 
-            stream.Position = 0;
-            using var again = await BackupReader.OpenAsync(stream, cancellationToken).ConfigureAwait(false);
-            return await act(whole.Header, whole.Summary!, again.ReadAsync).ConfigureAwait(false);
+            return await act(whole.Header, whole.Summary!, stop => ReadAgainAsync(stream, stop)).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new UsageException($"'{path}' cannot be read: {error.Message}");
         }
+    }
+
+    private static async IAsyncEnumerable<BackupRecord> ReadAgainAsync(
+        Stream stream, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        stream.Position = 0;
+        using var reader = await BackupReader.OpenAsync(stream, cancellationToken).ConfigureAwait(false);
+        await foreach (var record in reader.ReadAsync(cancellationToken).ConfigureAwait(false)) yield return record;
     }
 }

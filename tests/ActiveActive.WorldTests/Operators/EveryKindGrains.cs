@@ -159,7 +159,8 @@ internal sealed class KeptInAParkedOutbox([StrongState("n")] IStrongState<KeptNu
         OperationId.Parse($"{round}"));
 
     public async Task<long> ReadAsync() =>
-        (await GrainFactory.GetGrain<IOutboxGrain>(0).ListAsync()).Backlogs.Where(one => one.IsParked).Sum(one => one.Events);
+        (await GrainFactory.GetGrain<IOutboxGrain>(0).ListAsync()).Backlogs
+            .Where(one => one.IsParked && one.Subscriber == $"{this.GetGrainId()}").Sum(one => one.Events);
 
     public Task OnEventAsync(int item, OutboxDelivery delivery) => throw new InvalidOperationException("it takes no event");
 }

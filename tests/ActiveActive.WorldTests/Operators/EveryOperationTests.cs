@@ -41,6 +41,35 @@ public abstract class EveryOperationTests(Func<TestStore> newServer) : IAsyncDis
         await world.CheckAsync("spread");
     }
 
+    /// <summary>S32. The first two rules put everything into one group, and then into the other.</summary>
+    [Fact]
+    public async Task EveryKind_RegroupedAgainAndAgain_AnswersAsBefore()
+    {
+        await using var first = new OperatedSites(new(), ("a", await StoreAsync()), ("b", await StoreAsync()));
+        await first.FillAsync("ab");
+        string[] rules = ["pattern:()", "pattern:(/)", "key", "key", "none"];
+        Assert.Equal(2, rules[..2].Select(rule => AffinityRule.Parse(rule).GroupOf(GrainId.Parse("a/b"), 2)).Distinct().Count());
+        var (file, tenants) = ($"{first.Folder}/backup", new WaitingTenants());
+        await BackUpAsync(first);
+        foreach (var (turn, rule) in rules.Index())
+        {
+            await using var world =
+                new OperatedSites(first.Application, ("a", await StoreAsync()), ("b", await StoreAsync())) { Affinity = rule };
+            string[] change = rules.ElementAtOrDefault(turn - 1) == rule ? [] : ["--affinity", rule];
+            await world.OperateAsync(["restore", "--from", file, .. change, .. world.With("ab")]);
+            await RunAsync(world, "ab", $"a restore under the rule {rule}");
+            await (turn < rules.Length - 1 ? BackUpAsync(world) : tenants.CheckAsync(world["a"]));
+        }
+
+        async Task BackUpAsync(OperatedSites world)
+        {
+            await tenants.WorkAsync(world["a"]);
+            await world.InSyncAsync("ab");
+            await world.OperateAsync(["backup", "--to", file, "--force", .. world.With("a")]);
+            await world.StopAsync();
+        }
+    }
+
     [Fact]
     public async Task EveryKind_SiteIsAddedAndAnotherRemoved_AnswersAsBefore()
     {
@@ -72,11 +101,16 @@ public abstract class EveryOperationTests(Func<TestStore> newServer) : IAsyncDis
         Assert.Equal("ac", string.Concat(known.Where(site => site.IsRegistered).Select(site => site.Site)));
     }
 
-    [Fact]
-    public async Task EveryKind_PromotedAndReturnedTwice_AnswersAsBefore()
+    [Theory]
+    [InlineData("none")]
+    [InlineData("key")]
+    public async Task EveryKind_PromotedAndReturnedTwice_AnswersAsBefore(string affinity)
     {
         await using var world =
-            new OperatedSites(new(), ("a", await StoreAsync()), ("b", await StoreAsync()), ("c:far", await StoreAsync()));
+            new OperatedSites(new(), ("a", await StoreAsync()), ("b", await StoreAsync()), ("c:far", await StoreAsync()))
+            {
+                Affinity = affinity,
+            };
         await world.FillAsync("abc");
         foreach (var time in (string[])["first", "second"])
         {

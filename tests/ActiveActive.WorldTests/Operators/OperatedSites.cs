@@ -41,6 +41,14 @@ internal sealed class OperatedSites : IAsyncDisposable
 
     public string Folder { get; } = TestFolder.Create();
 
+    public string Affinity
+    {
+        init
+        {
+            foreach (var site in All) site.Settings["Strong:Affinity"] = value;
+        }
+    }
+
     public string Arbiter { get; }
 
     public string FarArbiter { get; }

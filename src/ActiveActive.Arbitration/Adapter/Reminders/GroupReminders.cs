@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 internal sealed class GroupReminders
 {
     /// <summary>About 50 reminders. A smaller table costs less with each tick, and more when the group changes hands.</summary>
-    private const int TableBytes = 8 << 10;
+    public const int TableBytes = 8 << 10;
 
     /// <summary>How many tables are read at once.</summary>
     private const int ReadsAtOnce = 32;

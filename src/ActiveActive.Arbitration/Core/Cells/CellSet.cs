@@ -18,6 +18,9 @@ internal sealed class CellSet
     /// <summary>The last position that it contains.</summary>
     public long Newest => _changes.Count == 0 ? 0 : _changes.Max.Place;
 
+    /// <summary>With its patches; empty if there is none.</summary>
+    public ReadOnlyMemory<byte> StateOf(string cell) => _cells.TryGetValue(cell, out var found) ? found.Whole().State : default;
+
     /// <summary>Folds an entry in. A cell that is ahead of it keeps its state.</summary>
     public void Apply(long place, CommitBody body)
     {

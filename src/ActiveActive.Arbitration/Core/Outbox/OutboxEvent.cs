@@ -42,6 +42,9 @@ internal sealed record OutboxEvent(
 [GenerateSerializer, Immutable, Alias("aa.EventStamp")]
 internal readonly record struct EventStamp([property: Id(0)] long Epoch, [property: Id(1)] long Number) : IComparable<EventStamp>
 {
+    /// <summary>Marks a number that also holds the group in which its event was published.</summary>
+    private const long Regrouped = 1L << 62;
+
     public bool IsNone => this == default;
 
     public static bool operator <=(EventStamp left, EventStamp right) => left.CompareTo(right) <= 0;
@@ -59,5 +62,11 @@ internal readonly record struct EventStamp([property: Id(0)] long Epoch, [proper
     public FieldWriter WriteTo(FieldWriter writer) => writer.Long(Epoch).Long(Number);
 
     /// <summary>The event's id, as applications and operators see it.</summary>
-    public string IdIn(int group) => string.Create(CultureInfo.InvariantCulture, $"{group}.{Epoch}.{Number}");
+    public string IdIn(int group) => Number >= Regrouped
+        ? new EventStamp(Epoch, (Number - Regrouped) / StrongGroups.Max).IdIn((int)(Number % StrongGroups.Max))
+        : string.Create(CultureInfo.InvariantCulture, $"{group}.{Epoch}.{Number}");
+
+    /// <summary>The stamp with which an event of a group keeps its id and its order in any other.</summary>
+    public EventStamp Leaving(int group) =>
+        Number >= Regrouped ? this : this with { Number = Regrouped + (Number * StrongGroups.Max) + group };
 }

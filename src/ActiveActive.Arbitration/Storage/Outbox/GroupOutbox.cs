@@ -6,6 +6,9 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class GroupOutbox
 {
+    /// <summary>The grain type in the names of its cells.</summary>
+    public const string CellType = "aa.outbox";
+
     /// <summary>Each takes memory, and a line in the head.</summary>
     private const int MostStoredQueues = 10_000;
 
@@ -59,7 +62,7 @@ internal sealed class GroupOutbox
     }
 
     /// <summary>Cells of its own.</summary>
-    public GrainCells CellsOf(string key) => new(_engine, GrainId.Create("aa.outbox", key), new HeldRecords(_engine, Held));
+    public GrainCells CellsOf(string key) => new(_engine, GrainId.Create(CellType, key), new HeldRecords(_engine, Held));
 
     /// <summary>Takes over what earlier holders have left. Comes before any commit with new events.</summary>
     public void Begin(IEnumerable<SubscriberQueue> stored, IEnumerable<OutboxEvent> inCells)

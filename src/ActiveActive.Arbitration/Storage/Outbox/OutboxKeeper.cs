@@ -6,6 +6,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class OutboxKeeper(OwnershipEngine engine, GroupOutbox outbox)
 {
+    public const string HeadKey = "group";
     public const string HeadName = "head";
     public const int QueuesAtOnce = 16;
 
@@ -18,7 +19,7 @@ internal sealed class OutboxKeeper(OwnershipEngine engine, GroupOutbox outbox)
     private static readonly TimeSpan CloseAfter = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
-    private readonly GrainCells _own = outbox.CellsOf("group");
+    private readonly GrainCells _own = outbox.CellsOf(HeadKey);
     private TaskCompletionSource _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource<Exception?>? _wanted;
     private volatile OutboxHead? _head;

@@ -9,9 +9,10 @@ namespace ActiveActive.Arbitration;
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing to dispose of.")]
 internal sealed class SubscriberQueue
 {
+    public const string LogName = "queue";
+
     private const int CallEvents = 256;
     private const int CallBytes = 128 << 10;
-    private const string LogName = "queue";
 
     private readonly Lock _gate = new();
     private readonly Queue<OutboxEvent> _inCells = [];

@@ -21,6 +21,8 @@ internal sealed class PagedLog(GrainCells cells, string name)
     /// <summary>A page has to fit into a cell.</summary>
     public static int MaxEntryBytesOf(int cellBytes) => cellBytes - LogHead.PageBytes - 64;
 
+    public static string PageName(string log, long number) => FormattableString.Invariant($"{log}#{number}");
+
     /// <summary>Reads the head.</summary>
     /// <param name="start">Where the log begins if there is none.</param>
     /// <returns>What is stored in its place, which may be nothing; null if there is a log.</returns>
@@ -106,7 +108,7 @@ internal sealed class PagedLog(GrainCells cells, string name)
         _eTag = await cells.WriteAsync(name, mark, _eTag);
     }
 
-    private string PageName(long number) => FormattableString.Invariant($"{name}#{number}");
+    private string PageName(long number) => PageName(name, number);
 
     private async Task CommitAsync(LogHead next, Envelope? envelope = null)
     {
