@@ -44,7 +44,7 @@ public sealed class FrontEndTests
         Assert.Equal($"{new Pouch().Coins + 4}", await PayAsync());
     }
 
-    private static async Task<WebApplication> StartAsync(ScriptedSites sites)
+    internal static async Task<WebApplication> StartAsync(ScriptedSites sites)
     {
         var builder = WebApplication.CreateSlimBuilder(
         [

@@ -30,7 +30,7 @@ internal sealed class OwnershipBench
 
     public LeaseTimings Timings { get; }
 
-    public SiloOwnership Ownership { get; }
+    public SiloOwnership Ownership { get; init; }
 
     public MonotonicTime Now { get; private set; } = new(TimeSpan.FromHours(1));
 
@@ -40,6 +40,9 @@ internal sealed class OwnershipBench
     public List<long> Committed { get; } = [];
 
     public List<CloseReason> Closed { get; } = [];
+
+    /// <summary>Why the silo is to end its process; null if it is not.</summary>
+    public string? Refusal { get; private set; }
 
     public GroupRecord Record => OwnershipRecords.DecodeGroup(Arbiter.Read(OwnershipKeys.Group(Group)).Value.Span);
 
@@ -179,6 +182,7 @@ internal sealed class OwnershipBench
         foreach (var output in Ownership.TakeOutput())
         {
             if (output is HoldGroup hold) _holders.Add(hold.Holder);
+            else if (output is RefuseSilo refusal) Refusal = refusal.Reason;
             else if (output is not ProbeStore) Await(output);
         }
 
