@@ -51,8 +51,13 @@ public sealed class LocalityTests
         await CallAsync(sites.A.Grains, "x", "y");
         sites.A.Settings["Strong:HomeSite"] = sites.B.Settings["Strong:HomeSite"] = "b";
 
-        // Site b restarts last, which leaves the group in site a.
-        await sites.DeployAsync();
+        await sites.A.StopAsync(Stop);
+        await sites.A.StartAsync(Stop);
+        await sites.OwnerAsync();
+        await sites.B.StopAsync(Stop);
+        await Until.TrueAsync("the group to prefer site b before it is there", () =>
+            sites.A.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { OwnerSite.Value: "a", PreferredSite.Value: "b" });
+        await sites.B.StartAsync(Stop);
 
         await Until.TrueAsync("site b to own the group, and to be preferred", () =>
             sites.B.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { IsServedHere: true, PreferredSite.Value: "b" });

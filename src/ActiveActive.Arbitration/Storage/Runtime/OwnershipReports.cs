@@ -98,7 +98,8 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             record.Holder?.Silo ?? string.Empty,
             [.. record.InSync.Select(m => new InSyncStore(m.Site, m.StoreIncarnation))],
             record.InSyncVersion,
-            record.BelongsIn,
+            // The record has the home site only once the group has been there.
+            engine.Machine.FindOtherHome(now) is null ? engine.Options.HomeSite ?? record.PreferredSite : record.BelongsIn,
             record.Holder is { } holder && engine.Machine.IsLive(holder, now),
             serves,
             serves ? engine.Machine.LeaseDeadline - now : TimeSpan.Zero,
