@@ -13,14 +13,16 @@ internal static class OperatorRun
     public static Task CreateGroupsAsync(WorldPlan plan, CancellationToken cancellationToken) =>
         RunAsync("the creation of the groups of strong state", plan,
         [
-            "create", "--partitions", plan.Options.SiloSettings.GetValueOrDefault("ActiveActive:Replication:Partitions")
-                ?? plan.Options.SiloSettings.GetValueOrDefault("Replication:Partitions", "64"),
+            "create", "--partitions", SettingOf(plan, "Replication:Partitions") ?? "64",
         ], cancellationToken);
 
-    /// <summary>Restores a backup to site a of a world in which no silo runs yet.</summary>
+    /// <summary>Restores a backup to site a of a world in which no silo runs yet, under the affinity rule that they are given.</summary>
     /// <exception cref="WorldException">It is refused; the message says why.</exception>
-    public static Task RestoreAsync(WorldPlan plan, string backup, CancellationToken cancellationToken) =>
-        RunAsync("the restore", plan, ["restore", "--from", Path.GetFullPath(backup)], cancellationToken);
+    public static Task RestoreAsync(WorldPlan plan, string backup, CancellationToken cancellationToken)
+    {
+        string[] regroup = SettingOf(plan, "Strong:Affinity") is { Length: > 0 } rule ? ["--affinity", rule] : [];
+        return RunAsync("the restore", plan, ["restore", "--from", Path.GetFullPath(backup), .. regroup], cancellationToken);
+    }
 
     /// <summary>Backs up site a of a running world.</summary>
     /// <exception cref="WorldException">It failed; the message says why.</exception>
@@ -47,6 +49,9 @@ internal static class OperatorRun
             .SelectMany(s => new[] { "--store", $"{s.Site}={s.StoreConnectionString}" }),
         .. plan.Sites.SelectMany(s => s.Shards.SelectMany(n => new[] { "--store", $"{s.Site}/{n.Key}={n.Value.StoreConnectionString}" })),
     ];
+
+    private static string? SettingOf(WorldPlan plan, string key) =>
+        plan.Options.SiloSettings.GetValueOrDefault($"ActiveActive:{key}") ?? plan.Options.SiloSettings.GetValueOrDefault(key);
 
     private static Task<string> RunAsync(string what, WorldPlan plan, string[] command, CancellationToken cancellationToken) =>
         InstalledProgram.RunAsync(what, Command(plan, command), cancellationToken);

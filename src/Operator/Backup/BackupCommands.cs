@@ -111,10 +111,10 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
                     records = regrouped.ReadAsync;
                 }
 
-                if ((rule?.Text ?? header.Affinity) is { } needed) screen.Line($"the silos need Strong:Affinity={needed}");
                 var restore = new SiteRestore(own.Site, stores, arbiter, TimeProvider.System);
                 var states = await TellingAsync(screen, () => restore.Progress, restore.RunAsync(header, records(stop), stop))
                     .ConfigureAwait(false);
+                if ((rule?.Text ?? header.Affinity) is { } needed) screen.Line($"the silos need Strong:Affinity={needed}");
                 var (took, incomplete) = (TimeProvider.System.GetElapsedTime(began), GapsOf(header, summary).Any());
                 screen.Show(
                     new { backup = header.Id, site = own.Site.Value, records = states, seconds = took.TotalSeconds, incomplete },
