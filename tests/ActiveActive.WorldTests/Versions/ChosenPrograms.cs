@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using System.Reflection.Emit;
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
+using System.Reflection.PortableExecutable;
 using System.Text.Json.Nodes;
 using ActiveActive.Tests.Architecture;
 using ActiveActive.WorldTests.Harness;
@@ -82,10 +85,24 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
         }
     }
 
+    /// <summary>The runtime loads no library that is older than the one that an assembly was compiled with.</summary>
+    private static void AcceptAnyVersion(byte[] assembly)
+    {
+        // Each row of the table begins with its version (ECMA-335, II.22.5).
+        const int VersionBytes = 8;
+        using var image = new PEReader([.. assembly]);
+        var metadata = image.GetMetadataReader();
+        var table = image.PEHeaders.MetadataStartOffset + metadata.GetTableMetadataOffset(TableIndex.AssemblyRef);
+        for (var row = 0; row < metadata.AssemblyReferences.Count; row++)
+            Array.Clear(assembly, table + (row * metadata.GetTableRowSize(TableIndex.AssemblyRef)), VersionBytes);
+    }
+
     private void Combine(string released, string folder)
     {
         Copy(released, folder);
-        File.Copy(Path.Combine(LauncherProcess.Built(application), $"{application}.dll"), Path.Combine(folder, $"{application}.dll"));
+        var program = File.ReadAllBytes(Path.Combine(LauncherProcess.Built(application), $"{application}.dll"));
+        AcceptAnyVersion(program);
+        File.WriteAllBytes(Path.Combine(folder, $"{application}.dll"), program);
         File.Copy(Path.Combine(released, "Silo.runtimeconfig.json"), Path.Combine(folder, $"{application}.runtimeconfig.json"));
         var dependencies = JsonNode.Parse(File.ReadAllText(Path.Combine(released, "Silo.deps.json")))!;
         var own = dependencies["targets"]![(string)dependencies["runtimeTarget"]!["name"]!]![0]!["runtime"]!;
