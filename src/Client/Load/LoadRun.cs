@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using ActiveActive.Client.Shop;
 using ActiveActive.Drills.Pacing;
@@ -12,6 +13,8 @@ namespace ActiveActive.Client.Load;
 public sealed class LoadRun : IAsyncDisposable
 {
     private const int AtOnce = 16;
+    private const int FailuresKept = 10;
+    private readonly ConcurrentQueue<string> _firstFailures = new();
     private readonly LoadOptions _options;
     private readonly ShopHttpClientOptions _client;
     private readonly TimeProvider _time;
@@ -73,7 +76,7 @@ public sealed class LoadRun : IAsyncDisposable
         await OpenLoop.RunAsync(_time, _startedAt, _options.Rate, total, Begin, cancellationToken).ConfigureAwait(false);
         foreach (var due in _due) due.Writer.Complete();
         await Task.WhenAll(shoppers).ConfigureAwait(false);
-        var summary = _statistics.Summary(_options, _time.GetElapsedTime(_startedAt));
+        var summary = _statistics.Summary(_options, _time.GetElapsedTime(_startedAt)) with { FirstFailures = [.. _firstFailures] };
         if (!_options.Verify) return summary;
 
         // A run that was stopped early is still verified; only a second stop request prevents that (it ends the process).
@@ -129,8 +132,15 @@ public sealed class LoadRun : IAsyncDisposable
             if (e.Outcome != CallOutcome.NotApplied) Doubt(step);
             var latency = _time.GetElapsedTime(dueAt);
             if (e.Slug == ErrorSlugs.Conflict) _statistics.Refused(step.Kind, latency, e.Attempts);
-            else _statistics.Failed(step.Kind, latency, e.Slug, e.Attempts);
+            else Failed(step, latency, e);
         }
+    }
+
+    private void Failed(ShopperStep step, TimeSpan latency, ShopCallException error)
+    {
+        _statistics.Failed(step.Kind, latency, error.Slug, error.Attempts);
+        if (_firstFailures.Count < FailuresKept)
+            _firstFailures.Enqueue($"{_time.GetUtcNow():O} {step.Kind}, after {error.Attempts} attempts: {error.Message}");
     }
 
     private async Task<ServedBy> CallAsync(ShopHttpClient shop, ShopperStep step)

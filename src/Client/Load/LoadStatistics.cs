@@ -192,6 +192,9 @@ public sealed record LoadSummary
     /// <summary>Failures by kind.</summary>
     public IReadOnlyDictionary<string, long> Failures { get; init; } = new Dictionary<string, long>();
 
+    /// <summary>When the first operations failed, and what they were told.</summary>
+    public IReadOnlyList<string> FirstFailures { get; init; } = [];
+
     /// <summary>What the check of acknowledged writes found; null when it was not made.</summary>
     public VerificationReport? Verification { get; init; }
 }

@@ -17,8 +17,10 @@ internal sealed class RetryRules(int gateways, int maxAttempts, TimeSpan pause)
     public Step? Next(AttemptResult failed, int attempts)
     {
         if (attempts >= maxAttempts || !IsTransient(failed)) return null;
-        var rounds = attempts / gateways;
-        var wait = attempts % gateways == 0 ? pause * Math.Pow(2, Math.Min(rounds - 1, MaxDoublings)) : TimeSpan.Zero;
+        // A repeated 504 is the site's, and has no Retry-After: more gateways must not use up the attempts sooner.
+        var perRound = failed.Status == 504 && attempts > 1 ? 1 : gateways;
+        var rounds = attempts / perRound;
+        var wait = attempts % perRound == 0 ? pause * Math.Pow(2, Math.Min(rounds - 1, MaxDoublings)) : TimeSpan.Zero;
         if (failed.RetryAfter is { } asked && asked > wait) wait = asked;
         return new Step(wait, KeepSite: failed.Outcome != CallOutcome.NotApplied);
     }

@@ -205,7 +205,7 @@ public sealed class ShopHttpClientOptions
     /// <summary>Maximum attempts per call: 1 to 100, default 8. 1 disables retries.</summary>
     public int MaxAttempts { get; init; } = 8;
 
-    /// <summary>Pause before a retry once every gateway was tried; doubles with each round. Default 50 ms.</summary>
+    /// <summary>Pause before a retry once every gateway was tried, or after a repeated 504; doubles each time. Default 50 ms.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Token of an earlier session; null begins a new one.</summary>

@@ -306,6 +306,22 @@ public sealed class ShopHttpClientTests
         Assert.Equal(expected, rules.Next(failed, attempts)!.Value.Wait.TotalMilliseconds);
     }
 
+    /// <summary>An order is answered so, at once, for as long as its stock is changing silos.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(8)]
+    public void Rules_OutcomeStaysUnknown_OutlastALeaseWithAnyNumberOfGateways(int gateways)
+    {
+        var defaults = new ShopHttpClientOptions { Gateways = [] };
+        var rules = new RetryRules(gateways, defaults.MaxAttempts, defaults.RetryPause);
+        var unknown = new AttemptResult(ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown, 504, "");
+
+        var waited = Enumerable.Range(1, defaults.MaxAttempts).Sum(attempts => rules.Next(unknown, attempts)?.Wait.TotalSeconds ?? 0);
+
+        Assert.InRange(waited, 6, defaults.Timeout.TotalSeconds);
+    }
+
     [Fact]
     public void Rules_LastAttempt_IsFinal() =>
         Assert.Null(new RetryRules(1, 3, TimeSpan.Zero).Next(new AttemptResult("x", CallOutcome.NotApplied, 503, ""), 3));
