@@ -114,6 +114,9 @@ public sealed class TestSite
                 await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TestSites.Pause, cancellationToken)).ConfigureAwait(false);
     }
 
+    /// <summary>See <see cref="StrongStateOptions.StartGrace"/>. Without it, a site that starts slowly would lose its groups.</summary>
+    internal TimeSpan StartGrace { private get; set; }
+
     /// <summary>Its parts outside the silos.</summary>
     internal InMemorySite Memory => _memory;
 
@@ -224,6 +227,7 @@ public sealed class TestSite
             membership.EvictWhenMaxJoinAttemptTimeExceeded = false;
         });
         builder.Services.ConfigureOpenTelemetryMeterProvider(KeepOwnMetrics);
+        builder.Services.Configure<StrongStateOptions>(strong => strong.StartGrace = StartGrace);
         WebApplication? app = null;
         builder.Services.Replace(ServiceDescriptor.Singleton<IFatalErrorHandler>(provider => new FatalErrors(
             // A stopping silo also sees itself as dead, and may have been replaced by now.

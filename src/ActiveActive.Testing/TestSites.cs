@@ -119,6 +119,7 @@ public sealed class TestSites : IAsyncDisposable
         {
             TestSite[] first = [.. started.All.SkipLast(later.Length)];
             foreach (var site in first) site.Memory.Others = [.. first.Where(other => other != site).Select(other => other.Id)];
+            foreach (var site in first) site.StartGrace = Patience;
             await started._world.CreateGroupsAsync(first[0].ReadSettings(0), cancellationToken).ConfigureAwait(false);
             await Task.WhenAll(first.Select(site => site.StartAsync(cancellationToken))).ConfigureAwait(false);
             await Task.WhenAll(first.SelectMany(site => site.Memory.Others, (site, id) => site.WhenCompleteAsync(id, cancellationToken)))

@@ -21,6 +21,36 @@ public sealed class TestHostTests
         Assert.All([sites.A, sites.B], site => Assert.True(site.Services.GetRequiredService<IOutbox>().IsAvailable));
     }
 
+    [Fact]
+    public async Task Start_FirstSiteIsLate_StillOwnsEveryGroup()
+    {
+        var second = new TaskCompletionSource<OwnershipEngine>();
+        await using var sites = await TwoSites.StartAsync(
+            silo => silo.AddStartupTask((services, _) => DelayFirstAsync(services), ServiceLifecycleStage.First),
+            new() { Settings = { ["Strong:SiteGrace"] = "00:00:00", ["Strong:Groups"] = "2", ["Strong:LeaseDuration"] = "00:03:00" } });
+        var ownership = sites.A.Services.GetRequiredService<IGroupOwnership>();
+
+        await Until.TrueAsync("the groups to be taken", () => ownership.Snapshot().Groups.Count(group => group.IsOwnerLive) == 2);
+
+        Assert.All(ownership.Snapshot().Groups, group => Assert.Equal(sites.A.Id, group.OwnerSite));
+
+        async Task DelayFirstAsync(IServiceProvider services)
+        {
+            if (services.GetRequiredService<ISiteIdentity>().Site.Value == "b")
+            {
+                second.SetResult(services.GetRequiredService<StrongStateRuntime>().Engine);
+                return;
+            }
+
+            // A silo takes what it may with each renewal.
+            var (engine, deadlines) = (await second.Task, new HashSet<TimeSpan>());
+            await Until.TrueAsync("site b to renew its lease twice", () =>
+            {
+                lock (engine.Gate) return deadlines.Add(engine.Machine.LeaseDeadline.SinceStart) && deadlines.Count > 3;
+            });
+        }
+    }
+
     [Theory]
     [InlineData("a", "c")]
     [InlineData("a", "b")]

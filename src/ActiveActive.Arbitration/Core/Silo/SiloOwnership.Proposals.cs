@@ -26,6 +26,9 @@ public sealed partial class SiloOwnership
     /// <summary>Whether rebalancing is left to the host (<see cref="RebalanceGroup"/>), which has grains to deactivate first.</summary>
     internal bool AsksToRebalance { get; init; }
 
+    /// <summary>Where all sites are known to start together: how much longer a new group waits for its own, unless that dies.</summary>
+    internal TimeSpan StartGrace { get; init; }
+
     /// <summary>Whether this silo's session agrees to format 2.</summary>
     internal bool TakesFormatTwo { get; init; }
 
@@ -354,7 +357,8 @@ public sealed partial class SiloOwnership
             .TakeWhile(silo => silo != _self.Silo).Count();
         // A group that was never held waits for its preferred site, which is also starting, perhaps a moment later.
         var isForeign = home != _self.Site && (record.Epoch == default || LiveSilos(home, record, now).Any());
-        return (rank * _timings.ResendEvery) + (isForeign ? _timings.SiteGrace : TimeSpan.Zero);
+        var isStarting = record.Epoch == default && _view.Sessions.All(s => s.Site != home || s.IsLive(now, _timings));
+        return (rank * _timings.ResendEvery) + (isForeign ? _timings.SiteGrace + (isStarting ? StartGrace : default) : default);
     }
 
     private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now, Predicate<string>? among = null) => _view.Sessions

@@ -366,7 +366,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             [.. Options.Sites], Options.Timings)
         {
             AsksToRebalance = true, HasSubleases = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite,
-            HomeSite = Options.HomeSite, Affinity = Affinity,
+            HomeSite = Options.HomeSite, Affinity = Affinity, StartGrace = Options.StartGrace,
         };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]

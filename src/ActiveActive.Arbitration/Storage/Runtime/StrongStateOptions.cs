@@ -18,6 +18,9 @@ public sealed class StrongStateOptions
     /// <summary>The one of them that is far; none if all are near.</summary>
     internal SiteId FarSite { get; set; }
 
+    /// <inheritdoc cref="SiloOwnership.StartGrace"/>
+    internal TimeSpan StartGrace { get; set; }
+
     /// <summary>The durations ownership rests on.</summary>
     public LeaseTimings Timings { get; set; } = new();
 
