@@ -62,16 +62,21 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     private Command Check()
     {
         var file = new Argument<string>("FILE") { Description = "backup file" };
-        var command = new Command("check", "Read a whole backup and summarize its contents. Exits 1 if it is unusable.") { file };
+        var affinity = new Option<string?>("--affinity")
+        { Description = "also check that 'restore --affinity RULE' would take it", HelpName = "RULE" };
+        var command = new Command("check", "Read a whole backup and summarize its contents. Exits 1 if it is unusable.") { file, affinity };
         command.SetAction(async (parsed, stop) =>
         {
             var (began, path) = (TimeProvider.System.GetTimestamp(), parsed.GetValue(file)!);
-            return await BackupFile.ReadAsync(path, (header, summary, _) =>
+            var rule = ReadRule(parsed.GetValue(affinity));
+            return await BackupFile.ReadAsync(path, async (header, summary, records) =>
             {
                 var screen = common.Screen(parsed);
+                if (Regroup(header, records, rule) is { } regrouped)
+                    await TellingAsync(screen, () => regrouped.Progress, regrouped.PlanAsync(stop)).ConfigureAwait(false);
                 Show(screen, path, header, summary, [], TimeProvider.System.GetElapsedTime(began));
-                screen.Line("The file is intact.");
-                return Task.FromResult(ClientProgram.Ok);
+                screen.Line(rule is null ? "The file is intact." : $"The file is intact, and can be restored with --affinity {rule}");
+                return ClientProgram.Ok;
             }, stop).ConfigureAwait(false);
         });
         return command;
@@ -104,9 +109,8 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
                 // Without strong state, the other site may already have been restored from its own backup.
                 IReadOnlyList<StoreSet> stores = parsed.GetValue(_withoutStrong) ? [own] : given.All;
                 foreach (var gap in GapsOf(header, summary)) screen.Line(gap);
-                if (rule is not null && rule.Text != (header.Affinity ?? AffinityRule.None.Text))
+                if (Regroup(header, records, rule) is { } regrouped)
                 {
-                    var regrouped = new RegroupedBackup(header, records, rule);
                     header = await TellingAsync(screen, () => regrouped.Progress, regrouped.PlanAsync(stop)).ConfigureAwait(false);
                     records = regrouped.ReadAsync;
                 }
@@ -126,6 +130,13 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         });
         return command;
     }
+
+    /// <returns>Null if the groups stay as they are.</returns>
+    private static RegroupedBackup? Regroup(
+        BackupHeader header, Func<CancellationToken, IAsyncEnumerable<BackupRecord>> records, AffinityRule? rule) =>
+        rule is null ? null
+        : header.Groups == 0 ? throw new UsageException("--affinity regroups strong state, and this backup has none: leave it out.")
+        : rule.Text == (header.Affinity ?? AffinityRule.None.Text) ? null : new(header, records, rule);
 
     /// <summary>An empty one is more likely an unset variable than the wish to drop the rule.</summary>
     private static AffinityRule? ReadRule(string? text) => text is null ? null

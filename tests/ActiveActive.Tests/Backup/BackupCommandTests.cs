@@ -10,6 +10,7 @@ namespace ActiveActive.Tests.Backup;
 public sealed class BackupCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("backup-").FullName;
+    private int _groups;
 
     private string FileName => Path.Combine(_folder, "site.backup");
 
@@ -105,11 +106,27 @@ public sealed class BackupCommandTests : IDisposable
         Assert.Contains("INCOMPLETE: 2 damaged", (await RunAsync("backup", "check", FileName)).Output, StringComparison.Ordinal);
     }
 
+    /// <summary>S32: an operator hears of it while the stores are still full.</summary>
+    [Theory]
+    [InlineData(2, ClientProgram.Ok, "can be restored with --affinity key")]
+    [InlineData(1, ClientProgram.Failed, "cannot be regrouped: there is no group 1")]
+    [InlineData(0, ClientProgram.Usage, "this backup has none")]
+    public async Task Check_WithARule_SaysWhetherItCanBeRegrouped(int groups, int expectedCode, string expected)
+    {
+        _groups = groups;
+        await WriteAsync(replaces: false);
+
+        var (code, output, error) = await RunAsync("backup", "check", FileName, "--affinity", "key");
+
+        Assert.Contains(expected, (output + error).ReplaceLineEndings(" "), StringComparison.Ordinal);
+        Assert.Equal(expectedCode, code);
+    }
+
     private Task<BackupSummary> WriteAsync(bool replaces, int skipped = 0) => BackupFile.WriteAsync(FileName, replaces, async stream =>
     {
         var at = DateTimeOffset.UnixEpoch.AddDays(20_000);
         using var writer = await BackupWriter.CreateAsync(
-            stream, new BackupHeader { Id = "1f", ServiceId = "shop", Site = "a", BeganAt = at }, Cancelled);
+            stream, new BackupHeader { Id = "1f", ServiceId = "shop", Site = "a", BeganAt = at, Groups = _groups }, Cancelled);
         await writer.WriteAsync(new BackupRecord(BackupPart.Strong, 1, "", [new("p", "1"u8.ToArray())]), Cancelled);
         writer.Skipped = skipped;
         return await writer.CompleteAsync(at, Cancelled);

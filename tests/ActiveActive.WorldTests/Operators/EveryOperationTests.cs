@@ -56,6 +56,7 @@ public abstract class EveryOperationTests(Func<TestStore> newServer) : IAsyncDis
             await using var world =
                 new OperatedSites(first.Application, ("a", await StoreAsync()), ("b", await StoreAsync())) { Affinity = rule };
             string[] change = rules.ElementAtOrDefault(turn - 1) == rule ? [] : ["--affinity", rule];
+            await world.OperateAsync(["backup", "check", file, .. change]);
             await world.OperateAsync(["restore", "--from", file, .. change, .. world.With("ab")]);
             await RunAsync(world, "ab", $"a restore under the rule {rule}");
             await (turn < rules.Length - 1 ? BackUpAsync(world) : tenants.CheckAsync(world["a"]));

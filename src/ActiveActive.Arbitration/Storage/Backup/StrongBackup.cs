@@ -100,10 +100,6 @@ public sealed class StrongBackup
         var sets = await ReadSetsAsync(arbiter, site, cancellationToken).ConfigureAwait(false);
         await new StrongBackup(store, site, arbiter, backup, time, sets.Count).RunAsync(sets, cancellationToken)
             .ConfigureAwait(false);
-        // Afterwards, since the first silo may have recorded it meanwhile.
-        var rule = RecordedAffinity.In((await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing).Rule;
-        if (rule.Text != (backup.Header.Affinity ?? AffinityRule.None.Text))
-            throw new ConflictException($"the backup's header lacks the affinity rule '{rule}': back up with 'operator backup'.");
     }
 
     private async Task RunAsync(IReadOnlyList<GroupSet> before, CancellationToken cancellationToken)
@@ -122,9 +118,12 @@ public sealed class StrongBackup
             if (_store is ShardedInspection) found = await FollowUntilStillAsync(found, cancellationToken).ConfigureAwait(false);
             if (found is null || !found.Index().All(look => _copies[look.Index].IsCompleteWith(look.Item))) continue;
             IReadOnlyList<GroupSet> after;
+            RecordedAffinity affinity;
             try
             {
                 after = await ReadSetsAsync(_arbiter, _site, cancellationToken).ConfigureAwait(false);
+                // Only now, since the first silo may have recorded it meanwhile.
+                affinity = RecordedAffinity.In((await _arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing);
             }
             catch (ActiveActiveException error) when (_pauses < MaxPauses && error is (ConflictException or ArbiterUnreachableException))
             {
@@ -133,6 +132,8 @@ public sealed class StrongBackup
                 continue;
             }
 
+            if (affinity.Rule.Text != (_backup.Header.Affinity ?? AffinityRule.None.Text))
+                throw new ConflictException($"the backup's header lacks the rule '{affinity.Text}': back up with 'activeactive backup'.");
             if (found.Index().All(look => look.Item.Life == after[look.Index].Life) && before.SequenceEqual(after, GroupSet.SameSet))
             {
                 await EndAsync(found, cancellationToken).ConfigureAwait(false);
