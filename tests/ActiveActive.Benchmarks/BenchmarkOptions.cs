@@ -4,7 +4,7 @@ namespace ActiveActive.Benchmarks;
 /// <param name="Pairs">Rounds; the plan asks for at least 30.</param>
 /// <param name="Slice">Length of one slice.</param>
 /// <param name="Callers">Concurrent callers.</param>
-/// <param name="Seed">Of the order of slices and the bootstrap.</param>
+/// <param name="Seed">Of the order of slices.</param>
 /// <param name="Folder">Where results are written.</param>
 /// <param name="SiloSettings">B16: settings of the world's silos, each KEY=VALUE.</param>
 /// <param name="OverAmqp">B8: replicate over AMQP, and not over Kafka's protocol.</param>

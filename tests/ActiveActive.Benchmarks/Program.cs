@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActiveActive.Benchmarks;
+using ActiveActive.Benchmarks.Application;
 using ActiveActive.Benchmarks.EventHubs;
 using ActiveActive.Benchmarks.Events;
 using ActiveActive.Benchmarks.Hosting;
@@ -23,7 +24,7 @@ var slice = new Option<double>(
 var callers = new Option<int>("--callers") { Description = "concurrent callers", DefaultValueFactory = _ => 32, Recursive = true };
 var seed = new Option<int>(
     "--seed")
-{ Description = "seed of the order of slices and of the bootstrap", DefaultValueFactory = _ => 1, Recursive = true };
+{ Description = "seed of the order of slices", DefaultValueFactory = _ => 1, Recursive = true };
 var folder = new Option<string>(
     "--out")
 { Description = "folder for JSON, table and plot", DefaultValueFactory = _ => "artifacts/benchmarks", Recursive = true };
@@ -73,9 +74,6 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("replicated-bytes", "bytes sent and logged for a small change of a replicated state of 1 MB over one of 1 KB",
         (_, progress) => SmallChangeBenchmark.RunAsync(progress)),
     ("strong", "B3 to B6: strong writes and reads over plain ones, with 20 and 80 ms between the sites", StrongBenchmark.RunAsync),
-    ("b3", "the first part of strong alone", StrongLatencyBenchmark.RunAsync),
-    ("b45", "the second part of strong alone", StrongBenchmark.RunRatesAsync),
-    ("b6", "the last part of strong alone", StrongReadBenchmark.RunAsync),
     ("single-instance", "calls of a grain with one activation across the sites over plain Orleans'; a call from the other site",
         SingleInstanceBenchmark.RunAsync),
     ("outbox", "a strong write with an event over one without; time from commit to subscriber", OutboxBenchmark.RunAsync),
@@ -96,20 +94,15 @@ var benchmarks = new (string Name, string What, Func<BenchmarkOptions, Action<st
     ("cold", "replicated writes in a world's first 10 s and first minute, over those in its third", WorldLifeBenchmark.ColdAsync),
     ("growth", "processor, lag and memory while a world grows to a million grains", WorldLifeBenchmark.GrowthAsync),
     ("stores", "writes in a whole world on PostgreSQL over one on Redis", StoresBenchmark.RunAsync),
-    ("shards", "writes in a whole world with two stores a site over one with one", StoresBenchmark.ShardsAsync),
     ("far", "latency of strong writes, and the writing site's processor time, with a far site over two sites", ThirdSiteBenchmark.FarAsync),
     ("third", "the same with a third site in the city", ThirdSiteBenchmark.NearAsync),
     ("spread", "time to move half of a site's data between its stores, and what callers notice", SpreadBenchmark.RunAsync),
-    ("postgres-large", "writes to busy grains beside data of ten times PostgreSQL's buffers", PostgresSizeBenchmark.LargeAsync),
     ("views", "writes of a state with a SQL view against one without, and how stale the view is", ViewBenchmark.RunAsync),
     ("postgres-churn", "the size of PostgreSQL's tables while the same grains are written", PostgresSizeBenchmark.ChurnAsync),
-    ("tls", "replicated writes in a whole world with mutual TLS on Orleans' ports over one without", TlsBenchmark.RunAsync),
     ("traffic", "what callers notice of a shift between the sites and of a site's death; how soon gateways follow, and answer DNS",
         TrafficBenchmark.RunAsync),
-    ("b7", "in-process router over direct Orleans client; gateway over direct client and over YARP", RoutingAsync),
-    ("router", "the first part of b7 alone", RouterBenchmark.RunAsync),
-    ("gateway-http", "the other parts of b7 alone", GatewayBenchmark.RunAsync),
-    ("hub", "streams over a hub, over the hub's client alone", HubStreamBenchmark.RunAsync),
+    ("router", "in-process router over direct Orleans client", RouterBenchmark.RunAsync),
+    ("gateway-http", "gateway over direct client and over YARP", GatewayBenchmark.RunAsync),
     ("protocols", "streams over AMQP over streams over Kafka's protocol, one partition", HubProtocolBenchmark.RunAsync),
     ("sitelink", "call over the site link over plain unary gRPC", SiteLinkBenchmark.RunAsync),
 };
@@ -119,6 +112,16 @@ var root = new RootCommand(
 {
     pairs, slice, quick, callers, inFlight, overAmqp, rate, siloSettings, seed, folder, minutes, ids
 };
+var workloads = new Option<string[]>("--workload") { Description = "only this one; may be given again" }
+    .AcceptOnlyFromAmong([.. Workload.All.Select(workload => workload.Name)]);
+var beside = new Option<DirectoryInfo[]>("--beside")
+{
+    Description = "compare with an earlier copy of artifacts/bin/UnchangedApplication/release, not with plain Orleans; may be given again",
+}.AcceptExistingOnly();
+var application = new Command("application", "unchanged grains in two sites over plain Orleans on one and two silos") { workloads, beside };
+application.SetAction((parsed, _) => ApplicationAsync(parsed, parsed.GetValue(workloads) ?? [], parsed.GetValue(beside) ?? []));
+root.Add(application);
+
 foreach (var benchmark in benchmarks)
 {
     var command = new Command(benchmark.Name, benchmark.What);
@@ -131,9 +134,8 @@ foreach (var benchmark in benchmarks)
 var all = new Command("all", "every benchmark in turn, but for growth");
 all.SetAction(async (parsed, _) =>
 {
-    var worst = 0;
-    foreach (var benchmark in benchmarks.Where(b => b.Name is not
-        ("writes" or "router" or "gateway-http" or "b3" or "b45" or "b6" or "growth")))
+    var worst = await ApplicationAsync(parsed, [], []);
+    foreach (var benchmark in benchmarks.Where(b => b.Name is not ("writes" or "growth")))
         worst = Math.Max(worst, await RunAsync(parsed, benchmark.Name, benchmark.Run));
     return worst;
 });
@@ -205,17 +207,26 @@ root.Add(owner);
 
 return await root.Parse(args).InvokeAsync();
 
-static async Task<IReadOnlyList<Comparison>> RoutingAsync(BenchmarkOptions options, Action<string> progress) =>
-    [.. await RouterBenchmark.RunAsync(options, progress), .. await GatewayBenchmark.RunAsync(options, progress)];
-
-async Task<int> RunAsync(ParseResult parsed, string name, Func<BenchmarkOptions, Action<string>, Task<IReadOnlyList<Comparison>>> run)
+BenchmarkOptions OptionsOf(ParseResult parsed)
 {
     var isQuick = parsed.GetValue(quick);
-    var options = new BenchmarkOptions(
+    return new(
         isQuick ? 6 : parsed.GetValue(pairs), TimeSpan.FromSeconds(isQuick ? 0.5 : parsed.GetValue(slice)), parsed.GetValue(callers),
         parsed.GetValue(seed), parsed.GetValue(folder)!,
         parsed.GetValue(inFlight), parsed.GetValue(siloSettings) ?? [], parsed.GetValue(overAmqp), parsed.GetValue(rate),
         parsed.GetValue(minutes) ?? (isQuick ? 1 : null), parsed.GetValue(ids));
+}
+
+async Task<int> ApplicationAsync(ParseResult parsed, string[] names, DirectoryInfo[] builds)
+{
+    using var benchmark = new ApplicationBenchmark(OptionsOf(parsed), line => Console.Error.WriteLine($"application: {line}"));
+    var chosen = Workload.All.Where(workload => names is [] || names.Contains(workload.Name));
+    return await benchmark.RunAsync(chosen, [.. builds.Select(build => build.FullName)]) ? 0 : 1;
+}
+
+async Task<int> RunAsync(ParseResult parsed, string name, Func<BenchmarkOptions, Action<string>, Task<IReadOnlyList<Comparison>>> run)
+{
+    var options = OptionsOf(parsed);
     var comparisons = await run(options, line => Console.Error.WriteLine($"{name}: {line}"));
     if (comparisons.Count == 0) return 0; // it has said what it found
     await Report.WriteAsync(options.Folder, name, comparisons);

@@ -1,3 +1,4 @@
+using ActiveActive.Benchmarks.Hosting;
 using ActiveActive.Benchmarks.Method;
 using ActiveActive.EventHubs;
 using Orleans.Streams;
@@ -18,7 +19,7 @@ internal static class HubProtocolBenchmark
     public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress)
     {
         using var broker = await BenchmarkBroker.StartAsync("kafka:1", "amqp:1");
-        using var silo = await HubStreamBenchmark.StartSiloAsync(
+        using var silo = await StartSiloAsync(
             ("kafka", hub => (hub.BootstrapServers, hub.Hub) = (broker.Address, "kafka")),
             ("amqp", hub => (hub.Protocol, hub.ConnectionString, hub.Hub) = (HubProtocol.Amqp, broker.ConnectionString, "amqp")));
         var (kafka, amqp) = (Stream("kafka"), Stream("amqp"));
@@ -40,15 +41,36 @@ internal static class HubProtocolBenchmark
             progress($"latency round {round + 1} of {LatencyRounds}");
         }
 
-        Console.WriteLine(latency.Table(options.Seed));
+        Console.WriteLine(latency.Table());
         await silo.StopAsync();
-        return [.. throughput, .. latency.Compare(options.Seed, ("p50", 0.50, 1.0, 0.5))];
+        return [.. throughput, .. latency.Compare(("p50", 0.50, 1.0, 0.5))];
 
         Task<double[]> Open(IAsyncStream<ReadOnlyMemory<byte>> stream) =>
             OpenLoop.RunAsync(LatencyPerSecond, options.Slice, Bytes, (_, payload) => stream.OnNextAsync(payload));
 
         IAsyncStream<ReadOnlyMemory<byte>> Stream(string provider) => silo.Services.GetRequiredKeyedService<IStreamProvider>(provider)
             .GetStream<ReadOnlyMemory<byte>>(NumberedPartitioner.StreamOf(HubReceiverGrain.Namespace, 0));
+    }
+
+    /// <summary>One silo with a stream provider for each hub, whose streams are its partitions.</summary>
+    private static async Task<IHost> StartSiloAsync(params (string Provider, Action<EventHubStreamOptions> Hub)[] hubs)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        builder.UseOrleans(silo =>
+        {
+            var (siloPort, gatewayPort) = BenchmarkSilo.FreePorts();
+            silo.UseLocalhostClustering(siloPort, gatewayPort);
+            silo.Services.AddSingleton<ICheckpointStore, VolatileCheckpointStore>();
+            foreach (var (provider, hub) in hubs)
+                silo.AddEventHubStreams(provider, options =>
+                {
+                    options.Partitioner = NumberedPartitioner.Instance;
+                    hub(options);
+                });
+        });
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
     }
 
     /// <summary>Sends a batch and waits until all of it has arrived.</summary>

@@ -13,17 +13,16 @@ internal sealed class LatencyComparison(string name, int perSecond)
     public void Add(double[] baseline, double[] again, double[] variant) => _slices.Add((baseline, again, variant));
 
     /// <summary>Markdown table of the median and the 99th percentile.</summary>
-    public string Table(int seed)
+    public string Table()
     {
-        var chance = new Random(seed);
         var text = new StringBuilder();
         text.AppendLine(CultureInfo.InvariantCulture, $"| {name}, {perSecond}/s | ratio [95 %] | A/A control | baseline ms | variant ms |");
         text.AppendLine("|---|---|---|---|---|");
         foreach (var (title, quantile) in new[] { ("p50", 0.50), ("p99", 0.99) })
         {
             var ratio = Interval.Of(
-                _slices.ConvertAll(s => At(s.Variant, quantile) / Math.Sqrt(At(s.Baseline, quantile) * At(s.Again, quantile))), chance);
-            var control = Interval.Of(_slices.ConvertAll(s => At(s.Again, quantile) / At(s.Baseline, quantile)), chance);
+                _slices.ConvertAll(s => At(s.Variant, quantile) / Math.Sqrt(At(s.Baseline, quantile) * At(s.Again, quantile))));
+            var control = Interval.Of(_slices.ConvertAll(s => At(s.Again, quantile) / At(s.Baseline, quantile)));
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"| {title} | {ratio} | {control} | {Median(s => At(s.Baseline, quantile)):0.00} | "
                 + $"{Median(s => At(s.Variant, quantile)):0.00} |");
@@ -39,12 +38,9 @@ internal sealed class LatencyComparison(string name, int perSecond)
     }
 
     /// <summary>The same as comparisons: latency of the baseline over that of the variant, so that more is better here too.</summary>
-    /// <param name="seed">Of the bootstrap.</param>
     /// <param name="marks">Per quantile its title, the greatest ratio of variant over baseline that passes, and that of the best.</param>
-    public IReadOnlyList<Comparison> Compare(
-        int seed, params IEnumerable<(string Title, double Quantile, double Pass, double WorldClass)> marks)
+    public IReadOnlyList<Comparison> Compare(params IEnumerable<(string Title, double Quantile, double Pass, double WorldClass)> marks)
     {
-        var chance = new Random(seed);
         return
         [
             .. marks.Select(mark =>
@@ -53,7 +49,7 @@ internal sealed class LatencyComparison(string name, int perSecond)
                     s => Math.Sqrt(At(s.Baseline, mark.Quantile) * At(s.Again, mark.Quantile)) / At(s.Variant, mark.Quantile));
                 var control = _slices.ConvertAll(s => At(s.Again, mark.Quantile) / At(s.Baseline, mark.Quantile));
                 return new Comparison(
-                    $"{name}, {mark.Title}", Interval.Of(ratios, chance), null, Interval.Of(control, chance), perSecond, null, null, null,
+                    $"{name}, {mark.Title}", Interval.Of(ratios), null, Interval.Of(control), perSecond, null, null, null,
                     1 / mark.Pass, 1 / mark.WorldClass, ratios, control, []);
             }),
         ];

@@ -22,9 +22,13 @@ internal sealed class BenchmarkProcess : IDisposable
     public static Task<BenchmarkProcess> StartAsync(params string[] arguments) => StartAsync(new Dictionary<string, string>(), arguments);
 
     /// <summary>The same with further environment variables.</summary>
-    public static async Task<BenchmarkProcess> StartAsync(IReadOnlyDictionary<string, string> variables, params string[] arguments)
+    public static Task<BenchmarkProcess> StartAsync(IReadOnlyDictionary<string, string> variables, params string[] arguments) =>
+        StartAsync(typeof(BenchmarkProcess).Assembly.Location, variables, arguments);
+
+    /// <summary>The same for another program.</summary>
+    public static async Task<BenchmarkProcess> StartAsync(string program, IReadOnlyDictionary<string, string> variables, string[] arguments)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(BenchmarkProcess).Assembly.Location, .. arguments])
+        var start = new ProcessStartInfo("dotnet", [program, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -41,6 +45,13 @@ internal sealed class BenchmarkProcess : IDisposable
     {
         await Console.Out.WriteLineAsync((Ready + answer).AsMemory(), cancellationToken);
         await Console.In.ReadToEndAsync(cancellationToken);
+    }
+
+    /// <summary>Asks one that answers each line with a line, one question at a time.</summary>
+    public async Task<string> AskAsync(string line)
+    {
+        await Process.StandardInput.WriteLineAsync(line);
+        return await Process.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException("a process of the benchmark has failed");
     }
 
     public void Dispose()

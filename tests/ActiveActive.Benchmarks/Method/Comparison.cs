@@ -24,10 +24,8 @@ internal sealed record Comparison(
     /// <summary>Processor time per operation of each process of the measurement, the caller's first.</summary>
     public IReadOnlyList<ProcessCpu> CpuOfProcesses { get; init; } = [];
 
-    private const double ControlTolerance = 0.03;
-
     /// <summary>The machine was too restless for the ratio to mean anything.</summary>
-    public bool Void => Math.Abs(Control.Mean - 1) > ControlTolerance;
+    public bool Void => Turns.IsVoid(Control);
 
     /// <summary>
     /// The same run judged by processor time: that of the baseline over that of the variant, so that more is better here too.

@@ -45,7 +45,7 @@ internal sealed record IdPile(Func<int, int, Task<bool>> Write, int Callers, IRe
 
         for (var id = 0; id < 10 * tenth; id += tenth / 100)
             if (await Write(0, id)) throw new InvalidOperationException($"the retry of operation {id} counted twice.");
-        var ratio = Interval.Of(ratios, chance);
+        var ratio = Interval.Of(ratios);
         Console.WriteLine(Invariant($"processor time a write, after {pile:N0} ids / in the first {slice:N0}: {ratio}"));
     }
 

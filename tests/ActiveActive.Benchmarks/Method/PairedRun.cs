@@ -1,9 +1,8 @@
 namespace ActiveActive.Benchmarks.Method;
 
 /// <summary>
-/// Compares variants with a baseline in the same run: in every round the baseline runs twice and each variant once, in an order drawn anew
-/// and mirrored in the next round (ABBA), so that drift of the machine falls on all alike. The two baseline slices of a round are the A/A
-/// control.
+/// Compares variants with a baseline in the same run: in every round the baseline runs twice and each variant once, in <see cref="Turns"/>.
+/// The two baseline slices of a round are the A/A control.
 /// </summary>
 internal sealed class PairedRun(SliceRunner runner, int pairs, int seed)
 {
@@ -16,7 +15,6 @@ internal sealed class PairedRun(SliceRunner runner, int pairs, int seed)
     /// <param name="progress">Told after every round.</param>
     public async Task<IReadOnlyList<Comparison>> RunAsync(Variant baseline, IReadOnlyList<Candidate> candidates, Action<string> progress)
     {
-        var chance = new Random(seed);
         Variant[] line = [baseline, baseline, .. candidates.Select(c => c.Variant)];
         // Thrown away, so that tiered compilation is through: it takes seconds, in every process of the measurement, and they would be
         // charged to whatever runs meanwhile.
@@ -26,38 +24,27 @@ internal sealed class PairedRun(SliceRunner runner, int pairs, int seed)
             for (var warm = TimeSpan.Zero; warm < WarmUp; warm += runner.Length) await runner.RunAsync(variant);
         }
 
-        var slices = new List<Slice[]>();
-        int[] order = [];
-        for (var round = 0; round < pairs; round++)
+        var (slices, control) = (new List<Slice[]>(), new List<double>());
+        foreach (var order in Turns.Of(line.Length, pairs, control, new Random(seed)))
         {
-            if (round % 2 == 0)
-            {
-                order = [.. Enumerable.Range(0, line.Length)];
-                chance.Shuffle(order);
-            }
-            else
-            {
-                Array.Reverse(order);
-            }
-
             var results = new Slice[line.Length];
             foreach (var index in order) results[index] = await runner.RunAsync(line[index]);
             slices.Add(results);
-            progress($"round {round + 1} of {pairs}");
+            control.Add(results[1].PerSecond / results[0].PerSecond);
+            progress($"round {slices.Count} of at least {pairs}");
         }
 
-        var control = slices.ConvertAll(s => s[1].PerSecond / s[0].PerSecond);
-        return [.. candidates.Select((candidate, i) => Compare(candidate, slices, i + 2, control, chance))];
+        return [.. candidates.Select((candidate, i) => Compare(candidate, slices, i + 2, control))];
     }
 
-    private static Comparison Compare(Candidate candidate, List<Slice[]> slices, int index, List<double> control, Random chance)
+    private static Comparison Compare(Candidate candidate, List<Slice[]> slices, int index, List<double> control)
     {
         // Against the mean of the round's two baseline slices, which surround the candidate more often than one does.
         var ratios = slices.ConvertAll(s => s[index].PerSecond / Math.Sqrt(s[0].PerSecond * s[1].PerSecond));
         var cpu = slices.ConvertAll(
             s => s[index].CpuMicrosecondsPerOperation / Math.Sqrt(s[0].CpuMicrosecondsPerOperation * s[1].CpuMicrosecondsPerOperation));
         return new Comparison(
-            candidate.Title, Interval.Of(ratios, chance), Interval.Of(cpu, chance), Interval.Of(control, chance),
+            candidate.Title, Interval.Of(ratios), Interval.Of(cpu), Interval.Of(control),
             Median(slices.Select(s => s[0].PerSecond)), Median(slices.Select(s => s[0].CpuMicrosecondsPerOperation)),
             Median(slices.Select(s => s[index].AllocatedBytesPerOperation)), Median(slices.Select(s => s[0].AllocatedBytesPerOperation)),
             candidate.Pass, candidate.WorldClass, ratios, control, cpu)

@@ -55,9 +55,9 @@ internal static class BacklogBenchmark
             }
 
             results.Add(new Comparison(
-                $"B9 backlog drained / written, {name}", Interval.Of(ratios, new Random(options.Seed)), null, new Interval(1, 1, 1),
+                $"B9 backlog drained / written, {name}", Interval.Of(ratios), null, new Interval(1, 1, 1),
                 PerSecond, null, null, null, 2.0, worldClass, ratios, [.. ratios.Select(_ => 1.0)], []));
-            results.AddRange(latency.Compare(options.Seed, ("p99", 0.99, 3.0, 1.5)));
+            results.AddRange(latency.Compare(("p99", 0.99, 3.0, 1.5)));
         }
 
         await home.StopAsync();

@@ -37,8 +37,8 @@ internal static class RedisHubBenchmark
             progress($"latency round {round + 1} of {options.Pairs}");
         }
 
-        Console.WriteLine(lag.Table(options.Seed));
-        return [throughput, .. lag.Compare(options.Seed, ("p50", 0.50, 2.0, 1.0), ("p99", 0.99, 3.0, 1.0))];
+        Console.WriteLine(lag.Table());
+        return [throughput, .. lag.Compare(("p50", 0.50, 2.0, 1.0), ("p99", 0.99, 3.0, 1.0))];
 
         string Reach(BenchmarkBroker hub) => options.OverAmqp ? hub.ConnectionString : hub.Address;
 

@@ -60,14 +60,14 @@ internal static class ReplicationLagBenchmark
             progress($"latency round {round + 1} of {options.Pairs}");
         }
 
-        var table = latency.Table(options.Seed) + beside.Table(options.Seed);
+        var table = latency.Table() + beside.Table();
         Console.WriteLine(table);
         Directory.CreateDirectory(options.Folder);
         await File.WriteAllTextAsync(Path.Combine(options.Folder, "b8-latency.md"), table);
         await home.StopAsync();
         await far.StopAsync();
         (string, double, double, double)[] marks = [("p50", 0.50, 2.0, 1.3), ("p99", 0.99, 3.0, 1.5)];
-        return [.. latency.Compare(options.Seed, marks), .. beside.Compare(options.Seed, marks)];
+        return [.. latency.Compare(marks), .. beside.Compare(marks)];
     }
 
     public static Task ActivateAsync(IHost site) => Parallel.ForAsync(

@@ -41,7 +41,7 @@ internal static class RejoinBenchmark
             progress(Invariant($"{to:N0} states: {times[^1].Average():0.00} s ({times[^1].Min():0.00} to {times[^1].Max():0.00})"));
         }
 
-        var ratio = Interval.Of([.. times[1].Zip(times[0], (many, few) => many / few)], new Random(options.Seed));
+        var ratio = Interval.Of([.. times[1].Zip(times[0], (many, few) => many / few)]);
         Console.WriteLine($"time to rejoin, ten times the states: {ratio}");
         await LoseAsync(sites, 50_000);
         await MissUnderWritesAsync(sites);

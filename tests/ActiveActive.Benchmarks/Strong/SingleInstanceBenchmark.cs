@@ -50,7 +50,7 @@ internal static class SingleInstanceBenchmark
             ratios.Add(Stopwatch.GetElapsedTime(began) / CallsARound / trip);
         }
 
-        progress(Invariant($"a call from the other site / the link's round trip of 20 ms: {Interval.Of(ratios, new(options.Seed))}"));
+        progress(Invariant($"a call from the other site / the link's round trip of 20 ms: {Interval.Of(ratios)}"));
     }
 
     private static Func<Task> Calls<TGrain>(IGrainFactory factory)

@@ -59,16 +59,16 @@ internal static class StrongLatencyBenchmark
             progress($"B3 {roundTrip.TotalMilliseconds:0} ms, round {round + 1} of {options.Pairs}");
         }
 
-        var (chance, name) = (new Random(options.Seed), $"{roundTrip.TotalMilliseconds:0} ms");
+        var name = $"{roundTrip.TotalMilliseconds:0} ms";
         progress(string.Create(CultureInfo.InvariantCulture,
             $"B3 {name}: injected {Median(injected):0.00} ms (bare link {bare.TotalMilliseconds:0.00} ms), plain p50 "
             + $"{Median(plain):0.00} ms, strong p50 injected + {Median(beyond):0.00} ms, p99 injected + {Median(tails):0.0} ms"));
         List<double> within = [.. tails.Zip(injected, (tail, trip) => (trip + Tail) / (trip + tail))];
         return
         [
-            new($"B3 plain p50 / (strong p50 - {name} injected)", Interval.Of(ratios, chance), null, Interval.Of(control, chance),
+            new($"B3 plain p50 / (strong p50 - {name} injected)", Interval.Of(ratios), null, Interval.Of(control),
                 PerSecond, null, null, null, 1 / 2.0, 1 / 1.3, ratios, control, []),
-            new($"B3 ({name} + {Tail} ms) / strong p99", Interval.Of(within, chance), null, Interval.Of(control, chance), PerSecond, null,
+            new($"B3 ({name} + {Tail} ms) / strong p99", Interval.Of(within), null, Interval.Of(control), PerSecond, null,
                 null, null, 1, 1, within, control, []),
         ];
     }

@@ -58,8 +58,7 @@ internal sealed class BenchmarkWorld : IDisposable
     public static async Task<BenchmarkWorld> StartAsync(
         string profile, IReadOnlyList<string> siloSettings, Func<string, Task> startSilos, params string[] options)
     {
-        var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
-        var program = Path.Combine(own.Parent!.Parent!.FullName, "LocalWorld", own.Name, "LocalWorld.dll");
+        var program = Path.Combine(FolderOf("LocalWorld"), "LocalWorld.dll");
         var folder = Directory.CreateTempSubdirectory("benchmark-world-").FullName;
         // PostgreSQL runs as another user.
         if (!OperatingSystem.IsWindows())
@@ -103,6 +102,13 @@ internal sealed class BenchmarkWorld : IDisposable
         var asked = DateTimeOffset.UtcNow;
         while ((await Admin.GetReplicationAsync(default)).Sites.Any(
             s => s.Report is not { LostIfDied: { Total: 0, IsComplete: true } } report || report.At < asked)) await Task.Delay(100);
+    }
+
+    /// <summary>Where a program is that was built together with this one.</summary>
+    public static string FolderOf(string program)
+    {
+        var own = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
+        return Path.Combine(own.Parent!.Parent!.FullName, program, own.Name);
     }
 
     /// <summary>With <c>--own-silos</c>: the files with each silo's settings, those of site a first.</summary>

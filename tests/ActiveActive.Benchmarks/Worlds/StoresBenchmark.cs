@@ -4,26 +4,19 @@ using ActiveActive.Benchmarks.Method;
 namespace ActiveActive.Benchmarks.Worlds;
 
 /// <summary>
-/// Writes through the gateway of two worlds that take turns, one of them with one Redis a site. Processor time is that of each site's
-/// busiest store alone, until it has shipped and trimmed what was written.
+/// Writes through the gateway of two worlds that take turns, one on Redis and one on PostgreSQL. Processor time is that of the
+/// stores alone, until they have shipped and trimmed what was written.
 /// </summary>
 internal static class StoresBenchmark
 {
     /// <summary>Entries of strong state are trimmed two to three seconds after their commit.</summary>
     private static readonly TimeSpan Trimming = TimeSpan.FromSeconds(3.2);
 
-    public static Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress) =>
-        CompareAsync("PostgreSQL / Redis", ["--store", "postgres"], options, progress);
-
-    public static Task<IReadOnlyList<Comparison>> ShardsAsync(BenchmarkOptions options, Action<string> progress) =>
-        CompareAsync("two stores / one", ["--stores", "2"], options, progress);
-
-    private static async Task<IReadOnlyList<Comparison>> CompareAsync(
-        string name, string[] launch, BenchmarkOptions options, Action<string> progress)
+    public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress)
     {
         progress("starts two worlds");
         using var redis = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1");
-        using var other = await BenchmarkWorld.StartAsync("services", options.SiloSettings, ["--silos", "1", .. launch]);
+        using var other = await BenchmarkWorld.StartAsync("services", options.SiloSettings, "--silos", "1", "--store", "postgres");
         using HttpClient toRedis = redis.NewCaller(), toOther = other.NewCaller();
         var run = new PairedRun(new SliceRunner(options.Callers, options.Slice, []), options.Pairs, options.Seed)
         {
@@ -35,13 +28,14 @@ internal static class StoresBenchmark
             var (before, after) = (new List<double>(), new List<double>());
             var compared = await run.RunAsync(
                 await WritesAsync(kind, redis, toRedis, before),
-                [new($"{kind}, {name}, {options.Callers} callers", await WritesAsync(kind, other, toOther, after), 0.8, 1)],
+                [new($"{kind}, PostgreSQL / Redis", await WritesAsync(kind, other, toOther, after), 0.8, 1)],
                 progress);
-            double[] baseline = [.. before.TakeLast(2 * options.Pairs).Chunk(2).Select(both => Math.Sqrt(both[0] * both[1]))];
-            double[] ratios = [.. after.TakeLast(options.Pairs).Zip(baseline, (here, there) => here / there)];
+            var rounds = compared[0].Ratios.Count;
+            double[] baseline = [.. before.TakeLast(2 * rounds).Chunk(2).Select(both => Math.Sqrt(both[0] * both[1]))];
+            double[] ratios = [.. after.TakeLast(rounds).Zip(baseline, (here, there) => here / there)];
             comparisons.Add(compared[0] with
             {
-                Cpu = Interval.Of(ratios, new(options.Seed)),
+                Cpu = Interval.Of(ratios),
                 CpuRatios = ratios,
                 BaselineCpu = baseline.Average(),
                 CpuOfProcesses = [],
@@ -60,9 +54,9 @@ internal static class StoresBenchmark
     private static async Task<Variant> WritesAsync(string kind, BenchmarkWorld world, HttpClient http, List<double> costs)
     {
         var (writes, count, began) = (await WritesAsync(kind, world, http), 0, Spent());
-        return new($"{kind} on {world.Stores.Count} {world.Stores[0].Kind}", WriteAsync, DrainAsync, () => (count, began) = (0, Spent()));
+        return new($"{kind} on {world.Stores[0].Kind}", WriteAsync, DrainAsync, () => (count, began) = (0, Spent()));
 
-        Dictionary<string, double> Spent() => world.Stores.ToDictionary(store => store.Name, store => MicrosecondsOf($"{store.Pid}"));
+        double Spent() => world.Stores.Sum(store => MicrosecondsOf($"{store.Pid}"));
 
         Task WriteAsync()
         {
@@ -73,8 +67,7 @@ internal static class StoresBenchmark
         async Task DrainAsync()
         {
             await (kind == "strong" ? Task.Delay(Trimming) : world.ExchangedAsync());
-            var spent = Spent();
-            costs.Add(world.Stores.GroupBy(s => s.Site, s => spent[s.Name] - began[s.Name]).Sum(site => site.Max()) / count);
+            costs.Add((Spent() - began) / count);
         }
     }
 

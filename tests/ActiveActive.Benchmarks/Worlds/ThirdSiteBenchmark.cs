@@ -33,15 +33,16 @@ internal static class ThirdSiteBenchmark
             await PeakAsync(baseline, options.Callers, WarmUp);
             await PeakAsync(variant, options.Callers, WarmUp);
             var rate = await PeakAsync(variant, options.Callers, options.Slice) / 2;
-            var (rounds, latencies) = (new List<Load[]>(), new List<double[]>());
-            for (var round = 1; round <= options.Pairs; round++)
+            var (rounds, latencies, control) = (new List<Load[]>(), new List<double[]>(), new List<double>());
+            foreach (var order in Turns.Of(3, options.Pairs, control, random))
             {
-                progress($"round {round} of {options.Pairs}");
+                progress($"round {rounds.Count + 1} of at least {options.Pairs}");
                 var loads = new Load[3];
-                foreach (var turn in Enumerable.Range(0, 3).OrderBy(_ => random.Next()))
+                foreach (var turn in order)
                     loads[turn] = await (turn == 2
                         ? LoadAsync(three, variant, rate, options.Slice) : LoadAsync(two, baseline, rate, options.Slice));
                 rounds.Add(loads);
+                control.Add(loads[0].Cpu / loads[1].Cpu);
                 latencies.Add(await LatenciesAsync([baseline, baseline, variant], options.Slice, random));
             }
 
@@ -58,7 +59,7 @@ internal static class ThirdSiteBenchmark
                 double[] ratios = [.. costs.Select(cost => Math.Sqrt(cost[0] * cost[1]) / cost[2])];
                 double[] controls = [.. costs.Select(cost => cost[0] / cost[1])];
                 return new(
-                    name, Interval.Of(ratios, random), null, Interval.Of(controls, random), rate, costs.Average(cost => cost[0]),
+                    name, Interval.Of(ratios), null, Interval.Of(controls), rate, costs.Average(cost => cost[0]),
                     null, null, pass, 1, ratios, controls, []);
             }
         }

@@ -49,8 +49,8 @@ internal static class TransactionBenchmark
                     new($"Orleans' own / the same, {how}", theirs.Variant, 0, 0)],
                 progress);
             // A transfer's processor time would have that of an idle world in it, from the pause behind each slice.
-            comparisons.AddRange([rates[0] with { Cpu = null }, ours.Median(rates[0], writes, options)]);
-            comparisons.AddRange([rates[1] with { Cpu = null }, theirs.Median(rates[1], writes, options)]);
+            comparisons.AddRange([rates[0] with { Cpu = null }, ours.Median(rates[0], writes)]);
+            comparisons.AddRange([rates[1] with { Cpu = null }, theirs.Median(rates[1], writes)]);
             progress(
                 $"{how}: {await AbortedAsync(world, http) - abortedBefore} attempts aborted and {ours.Repeated} refused in {ours.Count} "
                 + $"transfers; Orleans' own: {theirs.Repeated} aborted in {theirs.Count}");
@@ -126,15 +126,15 @@ internal static class TransactionBenchmark
         public long Repeated => _repeated;
 
         /// <summary>The same rounds judged by median latency: the baseline's over this one's.</summary>
-        public Comparison Median(Comparison rates, Transfers baseline, BenchmarkOptions options)
+        public Comparison Median(Comparison rates, Transfers baseline)
         {
-            var bases = baseline._medians.TakeLast(2 * options.Pairs).Chunk(2).Select(two => Math.Sqrt(two[0] * two[1])).ToArray();
-            double[] ratios = [.. bases.Zip(_medians.TakeLast(options.Pairs), (theirs, own) => theirs / own)];
+            var bases = baseline._medians.TakeLast(2 * rates.Ratios.Count).Chunk(2).Select(two => Math.Sqrt(two[0] * two[1])).ToArray();
+            double[] ratios = [.. bases.Zip(_medians.TakeLast(rates.Ratios.Count), (theirs, own) => theirs / own)];
             return rates with
             {
                 Name = string.Create(
                     CultureInfo.InvariantCulture, $"the same, p50 (baseline: {1e3 * bases.Order().ElementAt(bases.Length / 2):0.0} ms)"),
-                Throughput = Interval.Of(ratios, new Random(options.Seed)),
+                Throughput = Interval.Of(ratios),
                 Ratios = ratios,
                 Cpu = null,
             };
