@@ -56,6 +56,28 @@ public sealed class WaitingTests
     }
 
     [Fact]
+    public async Task Pacer_SenderHasYetToTakeItsTurn_HoldsUpOnlyItsOwnCalls()
+    {
+        var (pacer, busy, other) = (new Pacer(), GrainId.Create("sender", "busy"), GrainId.Create("sender", "other"));
+        var turns = new TaskFactory(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
+        using var isFree = new ManualResetEventSlim();
+        var inLine = new TaskCompletionSource<Task<int>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = turns.StartNew(() =>
+        {
+            inLine.SetResult(pacer.StartAsync(busy, () => 1));
+            isFree.Wait(LastResort.Limit);
+        });
+        var call = await inLine.Task;
+
+        await Until.TrueAsync("another sender to be let through", () => pacer.TryStart(other));
+        Assert.False(pacer.TryStart(busy));
+
+        isFree.Set();
+        Assert.Equal(1, await call);
+        Assert.True(pacer.TryStart(busy));
+    }
+
+    [Fact]
     public async Task Pacer_OneSenderHasABurst_ItKeepsItsOrderAndAnotherDoesNotWaitForIt()
     {
         var (pacer, started) = (new Pacer(), new List<int>());

@@ -33,7 +33,7 @@ internal sealed class RedirectedCalls(
 
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        Runtime.Engine.Pacer.TryStart() || TransactionCalls.HoldsLocks(request)
+        Runtime.Engine.Pacer.TryStart(SenderTo(reference)) || TransactionCalls.HoldsLocks(request)
             ? CallAsync<T>(reference, request, options)
             : new(CallInTurnAsync<T>(reference, request, options));
 
@@ -48,11 +48,14 @@ internal sealed class RedirectedCalls(
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
+    private GrainId SenderTo(GrainReference called) =>
+        StrongGroups.IsNotForwarded(called.GrainId) ? default : Contexts.GrainContext?.GrainId ?? default;
+
     private Task<T?> CallInTurnAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var (engine, limit) = (Runtime.Engine, LimitOf(request));
-        var (began, sender) = (engine.Now, StrongGroups.IsNotForwarded(reference.GrainId) ? default : Contexts.GrainContext?.GrainId);
-        return engine.Pacer.StartAsync(sender ?? default, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
+        var (began, sender) = (engine.Now, SenderTo(reference));
+        return engine.Pacer.StartAsync(sender, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
             ? CallAsync<T>(reference, request, options).AsTask()
             : throw WaitingWork.Refusal(
                 $"silo {engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();

@@ -19,6 +19,11 @@ internal sealed class Pacer : IThreadPoolWorkItem
     private readonly Lock _gate = new();
     private readonly Dictionary<GrainId, Queue<TaskCompletionSource>> _lines = [];
     private readonly Queue<GrainId> _turns = [];
+
+    /// <summary>By a hash of the sender: those that share a place only wait more often.</summary>
+    private readonly int[] _waitingBySender = new int[1024];
+
+    private volatile bool _hasLines;
     private int _started;
     private int _waiting;
     private bool _isQueued;
@@ -26,21 +31,21 @@ internal sealed class Pacer : IThreadPoolWorkItem
     public int Waiting => Volatile.Read(ref _waiting);
 
     /// <summary>Whether a piece may start at once. If not, it goes through <see cref="StartAsync{T}"/>.</summary>
-    public bool TryStart()
-    {
-        if (Waiting > 0) return false;
-        var started = Interlocked.Increment(ref _started);
-        if (started == PerRound / 2)
-            lock (_gate) QueueRound();
-        return started <= PerRound;
-    }
+    public bool TryStart() => Waiting == 0 && TryCount();
+
+    /// <summary>The same for a piece that need only keep its own sender's order.</summary>
+    /// <remarks>
+    /// Under a steady load some grain has always been given its turn and not yet taken it. If that held up the others, every call would
+    /// queue, from the first full round on.
+    /// </remarks>
+    public bool TryStart(GrainId sender) => !_hasLines && Volatile.Read(ref WaitingOf(sender)) == 0 && TryCount();
 
     /// <summary>Starts a piece when its turn has come, in its grain's turns if it has any.</summary>
     public Task<T> StartAsync<T>(GrainId sender, Func<T> start)
     {
         // Its continuation runs within the round, which keeps a sender's order.
         var turn = new TaskCompletionSource();
-        var started = StartInTurnAsync(turn.Task, start);
+        var started = StartInTurnAsync(sender, turn.Task, start);
         lock (_gate)
         {
             if (!_lines.TryGetValue(sender, out var line))
@@ -50,6 +55,7 @@ internal sealed class Pacer : IThreadPoolWorkItem
             }
 
             line.Enqueue(turn);
+            _hasLines = true;
             QueueRound();
         }
 
@@ -74,15 +80,16 @@ internal sealed class Pacer : IThreadPoolWorkItem
         for (var i = 0; i < PerRound && Next() is { } turn; i++) turn.SetResult();
         lock (_gate)
         {
-            (_isQueued, _started) = (false, 0);
-            if (_turns.Count > 0) QueueRound();
+            (_isQueued, _started, _hasLines) = (false, 0, _turns.Count > 0);
+            if (_hasLines) QueueRound();
         }
     }
 
     /// <summary>It counts as waiting until it has started, or its sender's next piece could overtake it.</summary>
-    private async Task<T> StartInTurnAsync<T>(Task turn, Func<T> start)
+    private async Task<T> StartInTurnAsync<T>(GrainId sender, Task turn, Func<T> start)
     {
         Interlocked.Increment(ref _waiting);
+        Interlocked.Increment(ref WaitingOf(sender));
         try
         {
             await turn.ConfigureAwait(TaskScheduler.Current != TaskScheduler.Default);
@@ -90,8 +97,19 @@ internal sealed class Pacer : IThreadPoolWorkItem
         }
         finally
         {
+            Interlocked.Decrement(ref WaitingOf(sender));
             Interlocked.Decrement(ref _waiting);
         }
+    }
+
+    private ref int WaitingOf(GrainId sender) => ref _waitingBySender[sender.GetUniformHashCode() % _waitingBySender.Length];
+
+    private bool TryCount()
+    {
+        var started = Interlocked.Increment(ref _started);
+        if (started == PerRound / 2)
+            lock (_gate) QueueRound();
+        return started <= PerRound;
     }
 
     private TaskCompletionSource? Next()
