@@ -42,6 +42,14 @@ public sealed record CommitBody(
     internal static string TermOf(Epoch epoch, string nonce) => XxHash3
         .HashToUInt64(Encoding.UTF8.GetBytes(nonce), epoch.Value).ToString("x16", CultureInfo.InvariantCulture)[..TermBytes];
 
+    /// <summary>Reads only the name; null if the bytes have none.</summary>
+    internal static string? CellIn(ReadOnlySpan<byte> bytes)
+    {
+        var text = bytes switch { [1, ..] => bytes[1..], [2, ..] and { Length: > TermBytes } => bytes[(1 + TermBytes)..], _ => [] };
+        return BinaryPrimitives.TryReadUInt16LittleEndian(text, out var length) && sizeof(ushort) + length <= text.Length
+            ? Encoding.UTF8.GetString(text.Slice(sizeof(ushort), length)) : null;
+    }
+
     internal byte[] Encode()
     {
         var writer = new ArrayBufferWriter<byte>(State.Length + 256);

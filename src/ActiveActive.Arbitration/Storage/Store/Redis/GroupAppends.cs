@@ -22,6 +22,7 @@ internal sealed class GroupAppends
     private readonly StrongKeys _keys;
     private readonly int _groups;
     private readonly StoreScript _script;
+    private readonly TrimGuess[] _trims;
     private readonly StoreLane<Append, long> _lane;
 
     /// <param name="store">The store; must have been connected with <see cref="Script"/> and <see cref="GroupLogStore.Script"/>.</param>
@@ -32,6 +33,7 @@ internal sealed class GroupAppends
     public GroupAppends(ScriptedStore store, GroupLogStore logs, StrongKeys keys, int groups, StoreScript? script = null)
     {
         (_store, _logs, _keys, _groups, _script) = (store, logs, keys, groups, script ?? Script);
+        _trims = [.. Enumerable.Range(0, groups).Select(_ => new TrimGuess())];
         _lane = new(AppendAsync, new StoreLaneBounds(MostAppends, MostBytes, MostWaiting, groups), ScriptsAtOnce);
     }
 
@@ -42,9 +44,12 @@ internal sealed class GroupAppends
     public async Task<LogReply> ExecuteAsync(
         GroupId group, StoreRequest request, string incarnation, CancellationToken cancellationToken)
     {
+        if (request.Kind == StoreRequestKind.Trim && group.Value < _groups)
+            return await _logs.TrimAsync(group, request, incarnation, _trims[group.Value], cancellationToken).ConfigureAwait(false);
         if (request.Kind == StoreRequestKind.Append && request.Entries.Count is > 0 and <= GroupLogStore.MaxEntries
             && group.Value < _groups)
         {
+            _trims[group.Value].OnAppended(request.Entries);
             var committed = await _lane.RunAsync(new(group, request)).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (committed >= 0)
                 return new(

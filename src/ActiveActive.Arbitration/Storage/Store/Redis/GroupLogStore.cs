@@ -20,7 +20,7 @@ public sealed class GroupLogStore
     /// <summary>Maximum entries per request. Trimming keeps the log itself shorter.</summary>
     public const int MaxEntries = 2_000;
 
-    /// <summary>The first attempt asks for the cells; another is needed when somebody else trims meanwhile.</summary>
+    /// <summary>The first attempt may only learn the cells; another is needed when somebody else trims meanwhile.</summary>
     private const int MaxTrimAttempts = 4;
 
     private readonly ScriptedStore _store;
@@ -57,7 +57,7 @@ public sealed class GroupLogStore
             throw new ArgumentException(
                 $"at most {MaxEntries} entries fit into one request; trim the log or send less at a time.", nameof(request));
         if (request.Kind == StoreRequestKind.Trim)
-            return await TrimAsync(group, request, incarnation, cancellationToken).ConfigureAwait(false);
+            return await TrimAsync(group, request, incarnation, new(), cancellationToken).ConfigureAwait(false);
         var answer = await _store.RunAsync(_script, [_keys.Log(group)], Arguments(request, incarnation), cancellationToken)
             .ConfigureAwait(false);
         return Reply((RedisResult[])answer!, request);
@@ -78,11 +78,12 @@ public sealed class GroupLogStore
     ];
 
     /// <summary>
-    /// A script may only touch declared keys, and only the log knows which cells the trimmed entries belong to, so the first attempt asks.
+    /// A script may only touch declared keys, and only the log knows which cells the trimmed entries belong to. It names any others.
     /// </summary>
-    private async Task<LogReply> TrimAsync(GroupId group, StoreRequest request, string incarnation, CancellationToken cancellationToken)
+    internal async Task<LogReply> TrimAsync(
+        GroupId group, StoreRequest request, string incarnation, TrimGuess guess, CancellationToken cancellationToken)
     {
-        var (generation, cells) = (string.Empty, Array.Empty<string>());
+        var (generation, cells) = guess.For(request.Trim);
         for (var attempt = 0; attempt < MaxTrimAttempts; attempt++)
         {
             RedisKey[] keys =
@@ -92,7 +93,13 @@ public sealed class GroupLogStore
             ];
             RedisValue[] arguments = [.. Arguments(request, incarnation), generation, .. cells.Select(c => (RedisValue)c)];
             var answer = (RedisResult[])(await _store.RunAsync(_script, keys, arguments, cancellationToken).ConfigureAwait(false))!;
-            if ((string?)answer[0] != "cells") return Reply(answer, request);
+            if ((string?)answer[0] != "cells")
+            {
+                var reply = Reply(answer, request);
+                guess.OnTrimmed(generation, reply.Confirmed);
+                return reply;
+            }
+
             (generation, cells) = ((string)answer[5]!, [.. answer.Skip(6).Select(name => (string)name!)]);
         }
 

@@ -132,13 +132,14 @@ if request == 'append' then
 end
 
 if request == 'trim' then
-  local upto, last, bytes = b, math.min(number(ARGV[5]), t, b + 500), 0
+  local upto, last, bytes, spent = b, math.min(number(ARGV[5]), t, b + 500), 0, {}
   while upto < last and bytes < 8388608 do
     upto = upto + 1
-    bytes = bytes + redis.call('HSTRLEN', key, 'x' .. text(upto))
+    spent[#spent + 1] = 'x' .. text(upto)
+    bytes = bytes + redis.call('HSTRLEN', key, spent[#spent])
   end
   if upto <= b or r or (two and head[14] ~= '') then return finish('ok', b) end
-  local found, unknown = survey(entries(b + 1, upto))
+  local found, unknown = survey(values_of(key, spent))
   if not found then return redis.error_reply('ERR place ' .. text(b + unknown) .. ' has a format this script does not know') end
   local known, missing = {}, ARGV[6] ~= sg
   for k = 7, #ARGV do known[ARGV[k]] = KEYS[k + 3] end
@@ -161,8 +162,7 @@ if request == 'trim' then
     if lineage ~= was[1] then put('ln', lineage) put('lt', term) end
   end
   be, tb = epoch_of(entry_at(upto)), epoch
-  for at = b + 1, upto do garbage[#garbage + 1] = 'x' .. text(at) end
-  b, changed = upto, true
+  b, changed, garbage = upto, true, spent
   return finish('ok', b)
 end
 
