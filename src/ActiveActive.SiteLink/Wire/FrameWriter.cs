@@ -103,8 +103,10 @@ internal static class HandlerName
     /// <summary>The built-in handler that echoes the request.</summary>
     public const string Echo = "sitelink.echo";
 
+    private static readonly SearchValues<char> Legal = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789-.");
+
     public static bool IsLegal(string name) =>
-        name.Length is > 0 and <= MaxLength && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '.');
+        name.Length is > 0 and <= MaxLength && !name.AsSpan().ContainsAnyExcept(Legal);
 
     public static string Require(string name) => IsLegal(name)
         ? name

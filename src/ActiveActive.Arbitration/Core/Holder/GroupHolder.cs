@@ -335,9 +335,12 @@ public sealed partial class GroupHolder
                 && now - _tickedAt <= _timings.ResendEvery); // else this silo was away itself
     }
 
-    private bool IsSentTo(HolderMember member) =>
-        member.Stage is JoinStage.Copying or JoinStage.Joined
-        || Array.Exists(_required, m => m.Site == member.Site && m.StoreIncarnation == member.Incarnation);
+    private bool IsSentTo(HolderMember member)
+    {
+        foreach (var required in _required)
+            if (required.Site == member.Site && required.StoreIncarnation == member.Incarnation) return true;
+        return member.Stage is JoinStage.Copying or JoinStage.Joined;
+    }
 
     /// <summary>The minimum over all required stores; 0 if one is a different incarnation than the one being written to.</summary>
     private long LeastOfRequired(Func<HolderMember, long> place)

@@ -24,11 +24,11 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
     private bool _isEnvelopeDue;
     private int _bytes;
 
-    /// <summary>The record key of each operation id in the batch.</summary>
-    public required Dictionary<OperationId, UInt128> Keys { private get; init; }
+    /// <summary>The record key of each operation id in the batch; null if it has none.</summary>
+    public required Dictionary<OperationId, UInt128>? Keys { private get; init; }
 
     /// <summary>Those of them that were applied before.</summary>
-    public required Dictionary<UInt128, StoredRecord> Records { private get; init; }
+    public required Dictionary<UInt128, StoredRecord>? Records { private get; init; }
 
     /// <summary>The cell's, so far.</summary>
     public required Envelope Envelope { get; set; }
@@ -39,7 +39,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
     public List<Action> Answers { get; } = [];
 
     /// <summary>The first operation with an id that took effect; it names the entry.</summary>
-    public OperationId FirstApplied => _new.Keys.FirstOrDefault();
+    public OperationId FirstApplied => _new.Count == 0 ? default : _new.Keys.First();
 
     public int Taken { get; private set; }
 
@@ -84,7 +84,8 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         Report(DataLimit.StrongState, state.Length, engine.Format.MaxStateBytes);
         body = new CommitBody(cell.Name, _mostInCell is null ? [] : [.. _new.Values], _expiry.Finish(), state)
         {
-            Records = _mostInCell is null ? [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] : [],
+            Records = _mostInCell is null && Keys is not null
+                ? [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] : [],
         };
     }
 
@@ -174,7 +175,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     private StoredResult? Known(OperationId id)
     {
-        if (id.IsNone) return null;
+        if (id.IsNone || Keys is null || Records is null) return null;
         if (Records.TryGetValue(Keys[id], out var record)) return new(id, record.Value);
         return results.Find(id) ?? (_new.TryGetValue(id, out var known) ? known : null);
     }

@@ -55,6 +55,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     private ReadOnlyMemory<byte> _state;
     private long _index;
     private T? _value;
+    private string? _eTag;
     private bool _isPumping;
     private int _oneByOne;
     private volatile Participant? _participant;
@@ -161,6 +162,17 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         }
     }
 
+    /// <summary>A record's ETag. That of the last write is kept, since it takes a hash of the state, and the next write needs it.</summary>
+    public string? ETagOf(StateRecord record)
+    {
+        lock (_gate)
+            if (_eTag is not null && IsLast()) return _eTag;
+        var eTag = record.ETag;
+        lock (_gate) return IsLast() ? _eTag = eTag : eTag;
+
+        bool IsLast() => record.Index == _index && record.Bytes.Equals(_state);
+    }
+
     /// <summary>Makes a new object from an encoded state.</summary>
     public T Decode(ReadOnlyMemory<byte> state) => state.IsEmpty ? new T() : _codec.Decode<T>(state);
 
@@ -174,22 +186,20 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         return found.Count == 0 ? default(ReadOnlyMemory<byte>?) : new StoredResult(operation, found.Values.Single().Value).Result;
     }
 
-    public async Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
+    public Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
     {
         bool begins;
         lock (_gate)
         {
             if (_queue.Count >= _engine.Options.MaxQueuedOperations)
-                throw Overfull(Name, _engine.Options);
+                return Task.FromException<TResult>(Overfull(Name, _engine.Options));
             _queue.Enqueue(operation);
             begins = !_isPumping;
             _isPumping = true;
         }
 
         if (begins) _ = PumpAsync();
-        if (!cancellationToken.CanBeCanceled) return await operation.Done;
-        await using var registration = cancellationToken.Register(() => operation.Abandon(cancellationToken));
-        return await operation.Done;
+        return cancellationToken.CanBeCanceled ? operation.WaitAsync(cancellationToken) : operation.Done;
     }
 
     /// <inheritdoc/>
@@ -198,7 +208,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     /// <inheritdoc/>
     public void Adopt(ReadOnlyMemory<byte> state)
     {
-        lock (_gate) ((_state, Envelope), _value) = (Envelope.Open(state), null);
+        lock (_gate) ((_state, Envelope), _value, _eTag) = (Envelope.Open(state), null, null);
         // Not within the participant's lock. If it fails, the outbox's next round does the same.
         if (Envelope.HasUnstamped)
             ThreadPool.UnsafeQueueUserWorkItem(static cell => cell.RetainedAsync(cell.TidyAsync).Ignore(), this, preferLocal: false);
@@ -282,9 +292,9 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     private async Task<bool> RunAsync(List<StrongOperation<T>> batch)
     {
         // Before the lease is checked, since it may read the store. Only this pump adds results of this cell.
-        var keys = batch.Select(operation => operation.Id).Where(id => !id.IsNone).Distinct()
-            .ToDictionary(id => id, id => StoredRecord.KeyOf(Name, id));
-        var records = keys.Count == 0 ? [] : await Held.Results.FindAsync(_engine, Held, keys.Values);
+        var keys = batch.TrueForAll(static operation => operation.Id.IsNone) ? null
+            : batch.Select(one => one.Id).Where(id => !id.IsNone).Distinct().ToDictionary(id => id, id => StoredRecord.KeyOf(Name, id));
+        var records = keys is null ? null : await Held.Results.FindAsync(_engine, Held, keys.Values);
         if (Envelope.EventBytes > Envelope.CrowdedBytes && Unsettled.EventBytes > Envelope.CrowdedBytes) await Outbox.Keeper.FlushAsync();
         if (!_engine.Serves(Held) && !await _engine.WaitAsync(Held))
         {
@@ -298,7 +308,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         CommitBody? body;
         try
         {
-            foreach (var operation in batch.TakeWhile(_ => !work.IsFull)) work.Take(operation);
+            while (work.Taken < batch.Count && !work.IsFull) work.Take(batch[work.Taken]);
             if (work.Taken < batch.Count)
             {
                 Requeue(batch[work.Taken..], oneByOne: false);
@@ -340,7 +350,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             if (await _writer.CommitAsync(work.FirstApplied, stored) is not { } index) return null;
             lock (_gate)
             {
-                if (!work.OnlyTidies) (_state, _value, _index) = (body.State, work.Shared, index);
+                if (!work.OnlyTidies) (_state, _value, _index, _eTag) = (body.State, work.Shared, index, null);
                 Envelope = envelope;
                 _results.OnCommitted(body);
             }

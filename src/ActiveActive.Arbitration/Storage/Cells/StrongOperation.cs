@@ -68,7 +68,12 @@ internal sealed class StrongOperation<T, TResult>(
         return this;
     }
 
-    public void Abandon(CancellationToken cancellationToken) => _done.TrySetCanceled(cancellationToken);
+    /// <summary>Waits for it, and abandons it if that is cancelled.</summary>
+    public async Task<TResult> WaitAsync(CancellationToken cancellationToken)
+    {
+        await using var registration = cancellationToken.Register(() => _done.TrySetCanceled(cancellationToken));
+        return await Done;
+    }
 
     public override (T State, byte[]? Result)? Run(T state, IStrongStateCodec codec)
     {

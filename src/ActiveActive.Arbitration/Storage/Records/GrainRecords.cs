@@ -22,7 +22,7 @@ internal abstract class GrainRecords : IStateRecords, IDisposable
     public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag, Envelope? envelope)
     {
         var answer = await RunAsync(new(RecordVerb.Write, cell) { Bytes = bytes, ETag = eTag, Envelope = envelope ?? Envelope.None });
-        return (answer.Record with { Bytes = bytes }).ETag;
+        return answer.ETag ?? (answer.Record with { Bytes = bytes }).ETag;
     }
 
     public abstract void Dispose();

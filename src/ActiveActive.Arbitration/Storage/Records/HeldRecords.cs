@@ -47,7 +47,10 @@ internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainR
         }
 
         var (index, bytes) = cell.LastWrite;
-        return new(new(index, request is { Writes: true, Verb: not RecordVerb.Seed } ? default : bytes), cell.Envelope.Receipts);
+        return new(new(index, request is { Writes: true, Verb: not RecordVerb.Seed } ? default : bytes), cell.Envelope.Receipts)
+        {
+            ETag = request is { Verb: RecordVerb.Write, ETag: not StateRecord.AnyETag } ? cell.ETagOf(new(index, request.Bytes)) : null,
+        };
     }
 
     /// <summary>Commits a function of the stored form, whoever else is writing it.</summary>
@@ -88,7 +91,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainR
         // Nobody can know the ETag of an earlier write in the same batch.
         var committed = RecordOf(cell);
         if (!pending.Equals(committed.Bytes)) return false;
-        var (stored, given) = (committed.ETag, write.ETag is "" ? null : write.ETag);
+        var (stored, given) = (cell.ETagOf(committed), write.ETag is "" ? null : write.ETag);
 
         // An entry that only drops events or repairs a store keeps the index in memory, but not once the cell is loaded again.
         return stored == given

@@ -62,4 +62,8 @@ internal sealed record RecordAnswer([property: Id(0)] StateRecord Record, [prope
     /// <summary>For a load, the <see cref="PreparedState"/> without its events; empty if there is none.</summary>
     [Id(2)]
     public ReadOnlyMemory<byte> Prepared { get; init; }
+
+    /// <summary>That of a write, if its holder has worked it out.</summary>
+    [Id(3)]
+    public string? ETag { get; init; }
 }

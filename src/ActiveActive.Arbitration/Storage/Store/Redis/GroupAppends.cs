@@ -12,6 +12,7 @@ namespace ActiveActive.Arbitration;
 /// <remarks>Safe for concurrent use. An append that could not be made this way has changed nothing.</remarks>
 internal sealed class GroupAppends
 {
+    private const int HeadArguments = 7;
     private const int MostAppends = 64;
     private const int MostBytes = 1 << 20;
     private const int MostWaiting = 1_024;
@@ -19,7 +20,7 @@ internal sealed class GroupAppends
 
     private readonly ScriptedStore _store;
     private readonly GroupLogStore _logs;
-    private readonly StrongKeys _keys;
+    private readonly RedisKey[] _keys;
     private readonly int _groups;
     private readonly StoreScript _script;
     private readonly TrimGuess[] _trims;
@@ -32,7 +33,8 @@ internal sealed class GroupAppends
     /// <param name="script">A substitute script, to test the tests; null for <see cref="Script"/>.</param>
     public GroupAppends(ScriptedStore store, GroupLogStore logs, StrongKeys keys, int groups, StoreScript? script = null)
     {
-        (_store, _logs, _keys, _groups, _script) = (store, logs, keys, groups, script ?? Script);
+        (_store, _logs, _groups, _script) = (store, logs, groups, script ?? Script);
+        _keys = [.. Enumerable.Range(0, groups).Select(group => keys.Log(new(group)))];
         _trims = [.. Enumerable.Range(0, groups).Select(_ => new TrimGuess())];
         _lane = new(AppendAsync, new StoreLaneBounds(MostAppends, MostBytes, MostWaiting, groups), ScriptsAtOnce);
     }
@@ -63,17 +65,21 @@ internal sealed class GroupAppends
     private async Task<IReadOnlyList<long>> AppendAsync(IReadOnlyList<Append> appends)
     {
         var keys = new RedisKey[appends.Count];
-        var arguments = new List<RedisValue>(appends.Count * 8);
+        var (arguments, at) = (new RedisValue[appends.Sum(append => HeadArguments + append.Request.Entries.Count)], 0);
         for (var i = 0; i < keys.Length; i++)
         {
             var (group, request) = appends[i];
-            keys[i] = _keys.Log(group);
-            // All have the same kind, so the entry count replaces it.
-            arguments.Add(request.Entries.Count);
-            arguments.AddRange(GroupLogStore.Arguments(request, request.StoreIncarnation).AsSpan(1));
+            keys[i] = _keys[group.Value];
+            ReadOnlySpan<RedisValue> head =
+            [
+                request.Entries.Count, request.StoreIncarnation, request.Epoch.Value, request.Nonce, request.After, request.Committed,
+                request.Trim,
+            ];
+            foreach (var value in head) arguments[at++] = value;
+            for (var entry = 0; entry < request.Entries.Count; entry++) arguments[at++] = GroupLogStore.Encode(request.Entries[entry]);
         }
 
-        return (long[])(await _store.RunAsync(_script, keys, [.. arguments]).ConfigureAwait(false))!;
+        return (long[])(await _store.RunAsync(_script, keys, arguments).ConfigureAwait(false))!;
     }
 
     private readonly record struct Append(GroupId Group, StoreRequest Request) : IStoreRequest
@@ -81,7 +87,7 @@ internal sealed class GroupAppends
         public int Partition => Group.Value;
         public string Incarnation => Request.StoreIncarnation;
         public int Grains => 1;
-        public int Bytes => Request.Entries.Sum(e => e.Body.Length);
+        public int Bytes { get; } = Request.Entries.Sum(e => e.Body.Length);
 
         /// <summary>The next append of a group follows this one, and a script takes them in any order.</summary>
         public string Name => Group.Value.ToString(CultureInfo.InvariantCulture);

@@ -109,7 +109,7 @@ public sealed class GroupLogStore
     }
 
     /// <summary>A request as scripts take it, which begins with its kind.</summary>
-    internal static RedisValue[] Arguments(StoreRequest request, string incarnation) =>
+    private static RedisValue[] Arguments(StoreRequest request, string incarnation) =>
     [
         request.Kind switch
         {
@@ -166,7 +166,7 @@ public sealed class GroupLogStore
     }
 
     /// <summary>Operation and body of an entry: what makes two entries the same operation, compared by the store byte by byte.</summary>
-    private static RedisValue Encode(LogEntry entry)
+    internal static RedisValue Encode(LogEntry entry)
     {
         var operation = Encoding.UTF8.GetBytes(entry.Operation.Value);
         var bytes = new byte[2 + operation.Length + entry.Body.Length];

@@ -34,5 +34,5 @@ public sealed record StrongKeys(string ServiceId)
             name => (RedisKey)$"{Tag(group)}/{name}/{generation}"),
     ];
 
-    private string Tag(GroupId group) => $"{{{ServiceId}:s{group.Value:0000}}}";
+    private string Tag(GroupId group) => $"{{{ServiceId}:s{group.Value:D4}}}";
 }
