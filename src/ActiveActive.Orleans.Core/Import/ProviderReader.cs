@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json.Nodes;
@@ -15,6 +16,7 @@ namespace ActiveActive.Silo.Import;
 internal sealed class ProviderReader(IServiceProvider services, StateCodec states, StoredTypes types)
 {
     private static readonly AsyncLocal<bool> Reading = new();
+    private static readonly ConcurrentDictionary<Type, bool> SetRecordExists = new();
 
     /// <summary>It has stricter type constraints than other states.</summary>
     private static readonly MethodInfo ReadCommitted =
@@ -103,7 +105,9 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
     private async Task<IGrainState<T>?> ReadStoredAsync<T>(IGrainStorage? storage, FormerState state)
     {
         if (storage is null) return null;
-        var setsRecordExists = storage is StateClassStorage || OrleansRegistrations.IsOrleans(storage.GetType().Assembly);
+        var setsRecordExists = SetRecordExists.GetOrAdd(
+            ((storage as MovingStorage)?.Own ?? storage).GetType(),
+            static type => type == typeof(StateClassStorage) || OrleansRegistrations.IsOrleans(type.Assembly));
         // As Orleans does, since a provider may fill the object that it is given.
         var held = new GrainState<T>(New<T>());
         var (given, before) = (held.State, setsRecordExists ? null : PictureOf(held.State));

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using ActiveActive.Arbitration;
@@ -44,7 +45,7 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
         if (grains.Options.Import == SharingImport.OwnSite || services.GetService<ISiteList>()?.IsNeeded(site) == false
             || !await Peers.MayHaveAsync(site, state))
             return null;
-        var request = new SharedStateRequest(state, RuntimeTypeNameFormatter.Format(typeof(T)));
+        var request = new SharedStateRequest(state, NameOf<T>.Text);
         try
         {
             var answer = await services.GetRequiredService<LinkQueue>()
@@ -58,6 +59,11 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
                 + $"{error.Message} Nothing was changed. Try again; or set Sharing:Import to OwnSite if each site's storage has all the "
                 + "old data, or to None if nothing is left to import.");
         }
+    }
+
+    private static class NameOf<T>
+    {
+        public static readonly string Text = RuntimeTypeNameFormatter.Format(typeof(T));
     }
 }
 
@@ -93,15 +99,24 @@ internal sealed class SharedStateHandler(SiteProviders providers, ProviderReader
 
     private static readonly MethodInfo Read = typeof(SharedStateHandler).GetMethod(nameof(ReadAsync), Members)!;
 
+    /// <summary>Every new grain of the other site asks. Only declared states are kept here, since callers can make up other types.</summary>
+    private readonly ConcurrentDictionary<(GrainType Grain, string State), Func<FormerState, Task<byte[]>>> _readers = new();
+
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (state, name) = SharedStateRequest.Decode(request.Payload.Span);
         if (!providers.Has(state.Provider, state.IsTransactional)) return;
-        var type = Declared(state, name) ?? Allowed(name) ?? throw new InvalidRequestException(
-            "state", $"{name} is not known here as a state: give it [GenerateSerializer], or keep its IPersistentState in a field.");
-        response.Write(await (Task<byte[]>)Read.MakeGenericMethod(type).Invoke(this, [state])!);
+        response.Write(await (_readers.GetValueOrDefault((state.Grain.Type, name)) ?? FindReader(state, name))(state));
     }
+
+    private Func<FormerState, Task<byte[]>> FindReader(FormerState state, string name) => Declared(state, name) is { } declared
+        ? _readers[(state.Grain.Type, name)] = ReaderOf(declared)
+        : ReaderOf(Allowed(name) ?? throw new InvalidRequestException(
+            "state", $"{name} is not known here as a state: give it [GenerateSerializer], or keep its IPersistentState in a field."));
+
+    private Func<FormerState, Task<byte[]>> ReaderOf(Type type) =>
+        Read.MakeGenericMethod(type).CreateDelegate<Func<FormerState, Task<byte[]>>>(this);
 
     /// <summary>A state that a factory has made is usually kept in a field, or in a collection there.</summary>
     private static IEnumerable<Type> InFields(Type? type) =>

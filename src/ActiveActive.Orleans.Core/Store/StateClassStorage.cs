@@ -27,7 +27,9 @@ internal sealed class StateClassStorage(IGrainStorage inner, int maxBytes = int.
                 $"the state '{stateName}' of {grainId} cannot be read by this version and is left as it is: {pass.Refusal.Message}");
         }
 
-        Know(grainState);
+        // Every new shared grain looks here, and each entry is work for the garbage collector.
+        if (grainState.RecordExists) Know(grainState);
+        else _known.Remove(grainState);
     }
 
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
