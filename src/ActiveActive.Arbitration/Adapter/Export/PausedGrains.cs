@@ -15,7 +15,11 @@ internal sealed class PausedGrains(GrainClassMap classes, IServiceProvider servi
 {
     private static readonly DeactivationReason Exporting = new(DeactivationReasonCode.RuntimeRequested, "its state is being exported");
 
-    private readonly ConcurrentDictionary<IGrainContext, Life> _active = new(ReferenceEqualityComparer.Instance);
+    /// <summary>Orleans locks an activation, and an object with both a lock and its own hash needs a sync block.</summary>
+    private static readonly EqualityComparer<IGrainContext> ByIdentity =
+        EqualityComparer<IGrainContext>.Create(ReferenceEquals, activation => activation.GrainId.GetHashCode());
+
+    private readonly ConcurrentDictionary<IGrainContext, Life> _active = new(ByIdentity);
     private long _begun;
     private volatile string? _last;
 

@@ -19,6 +19,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     private volatile bool _isEnding;
     private bool _isProbed;
     private int _calling;
+    private StatesByName<string> _providers;
 
     /// <summary>Any thread.</summary>
     public IGrainContext Context => context;
@@ -34,9 +35,6 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
 
     /// <summary>The states that it keeps through storage providers; null until it uses one.</summary>
     public ActivationRecords? Records { get; private set; }
-
-    /// <summary>The provider of each of those, by the state's name.</summary>
-    public Dictionary<string, string> Providers => field ??= [];
 
     /// <summary>Null if its calls interleave anyway, or deadlock as in Orleans.</summary>
     public CallCycles? Cycles { get; set; }
@@ -93,6 +91,10 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     public void OnCalling(int change) => Interlocked.Add(ref _calling, change);
 
     public ActivationRecords UseRecords() => Records ??= Lease!.Records;
+
+    /// <returns>The provider through which it has first used a state.</returns>
+    public string Claim(string state, string provider) =>
+        !_providers.TryAdd(state, provider) && _providers.TryGetValue(state, out var first) ? first : provider;
 
     public void Add(IStrongFacet facet) => _facets = [.. _facets, facet];
 

@@ -89,7 +89,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         if (record.Bytes.IsEmpty && Former is not null
             && await Runtime.Engine.Windows.ImportAsync(() => Former.ReadAsync<T>(provider, state, grain)) is { } found)
             record = await records.SeedAsync(cell, forms.Encode(found.State));
-        own?.Records?.Imported.Add(state);
+        own?.Records?.OnImported(state);
         return record;
     }
 
@@ -105,7 +105,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         using var span = StateTraces.Begin("strong change", grain, state);
         var own = OwnActivation(grain);
         // A writer that has not read must not take a state for new that has yet to be imported.
-        if (string.IsNullOrEmpty(eTag) && own?.Records?.Imported.Contains(state) != true) await ReadAsync<T>(own, state, grain);
+        if (string.IsNullOrEmpty(eTag) && own?.Records?.HasImported(state) != true) await ReadAsync<T>(own, state, grain);
         try
         {
             var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
@@ -148,8 +148,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
             return Groups[group.Value] ?? (Groups[group.Value] = GroupRecordsGrain.Of(grains, group, Runtime.Groups));
         }
 
-        if (!own.Providers.TryAdd(state, provider) && own.Providers[state] != provider)
-            throw ProviderClaims.Refusal(grain, state, own.Providers[state], provider);
+        if (own.Claim(state, provider) is var first && first != provider) throw ProviderClaims.Refusal(grain, state, first, provider);
         return own.UseRecords();
     }
 

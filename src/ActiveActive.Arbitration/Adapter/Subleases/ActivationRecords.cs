@@ -10,6 +10,7 @@ internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells,
 {
     private volatile HeldRecords? _here;
     private Action? _whenWritten;
+    private StatesByName<bool> _imported;
     private int _writes;
     private bool _isOver;
 
@@ -18,9 +19,6 @@ internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells,
     public override bool AreGone => _isOver || lease.IsLost;
 
     public bool IsWriting => _writes > 0;
-
-    /// <summary>The states of which nothing is left to import, by name.</summary>
-    public HashSet<string> Imported => field ??= [];
 
     /// <summary>Whether it has read or written a state that exists.</summary>
     public bool HasState { get; private set; }
@@ -57,6 +55,11 @@ internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells,
             if (request.Writes && --_writes == 0) Interlocked.Exchange(ref _whenWritten, null)?.Invoke();
         }
     }
+
+    /// <summary>Whether nothing of a state is left to import.</summary>
+    public bool HasImported(string state) => _imported.TryGetValue(state, out _);
+
+    public void OnImported(string state) => _imported.TryAdd(state, true);
 
     /// <summary>Lets go of a hold that has ended, which an idle grain would keep in memory. Any thread.</summary>
     public void OnHoldEnded() => _here = null;

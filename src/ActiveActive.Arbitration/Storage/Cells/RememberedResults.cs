@@ -16,6 +16,9 @@ internal sealed class RememberedResults
         foreach (var result in stored.OrderBy(r => r.At)) Remember(result);
     }
 
+    /// <summary>Shared by the cells that have never had any, which in format 2 are nearly all.</summary>
+    public static RememberedResults None { get; } = new([]);
+
     public int Count => _results.Count;
 
     /// <summary>What they count towards <see cref="StrongStateOptions.MaxResultsPerState"/>.</summary>
@@ -26,12 +29,15 @@ internal sealed class RememberedResults
     /// <summary>Begins to choose results no newer than a time. They stay until the entry that forgets them is committed.</summary>
     public Expiry Expire(DateTimeOffset until) => new(this, until.ToUnixTimeMilliseconds());
 
-    public void OnCommitted(CommitBody body)
+    /// <returns>What the cell has now: this, unless it is <see cref="None"/>.</returns>
+    public RememberedResults OnCommitted(CommitBody body)
     {
+        if (this == None) return body.Results.Count == 0 ? None : new RememberedResults([]).OnCommitted(body);
         foreach (var operation in body.Forgotten)
             if (_results.Remove(operation, out var forgotten)) Room -= forgotten.Room;
         while (_byAge.TryPeek(out var oldest) && !_results.ContainsKey(oldest)) _byAge.Dequeue();
         foreach (var result in body.Results) Remember(result);
+        return this;
     }
 
     private void Remember(StoredResult result)

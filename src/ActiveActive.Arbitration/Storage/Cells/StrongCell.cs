@@ -50,8 +50,8 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
     private readonly IStrongStateCodec _codec;
     private readonly Lock _gate = new();
     private readonly Queue<StrongOperation<T>> _queue = [];
-    private readonly RememberedResults _results;
     private readonly CellWriter _writer;
+    private RememberedResults _results;
     private ReadOnlyMemory<byte> _state;
     private long _index;
     private T? _value;
@@ -71,7 +71,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
         : base(stored.Name, held)
     {
         (_engine, _codec, _index, _writer) = (engine, codec, stored.Place, new(engine, held, stored));
-        _results = new RememberedResults(stored.Results.Select(r => new StoredResult(r.Key, r.Value)));
+        _results = stored.Results.Count == 0 ? RememberedResults.None : new(stored.Results.Select(r => new StoredResult(r.Key, r.Value)));
         var prepared = PreparedState.TryDecode(stored.State);
         (_state, Envelope) = Envelope.Open(prepared?.Before ?? stored.State);
         if (prepared is not null) _participant = new(this, engine.Transactions.Participants, prepared, isBeingWritten: false);
@@ -352,7 +352,7 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             {
                 if (!work.OnlyTidies) (_state, _value, _index, _eTag) = (body.State, work.Shared, index, null);
                 Envelope = envelope;
-                _results.OnCommitted(body);
+                _results = _results.OnCommitted(body);
             }
 
             return index;

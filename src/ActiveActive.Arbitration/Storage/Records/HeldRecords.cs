@@ -5,7 +5,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>The records of a group that this silo holds. They end with that hold.</summary>
 internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainRecords? within = null) : GrainRecords
 {
-    private readonly Dictionary<string, StrongCell<Opaque>> _cells = [];
+    private StatesByName<StrongCell<Opaque>> _cells;
     private Dictionary<string, long>? _openedAt;
     private bool _isOver;
 
@@ -61,7 +61,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainR
     {
         _isOver = true;
         foreach (var cell in _cells.Values) engine.Cells.Detach(cell);
-        _cells.Clear();
+        _cells = default;
     }
 
     private static StateRecord RecordOf(StrongCell<Opaque> cell)
