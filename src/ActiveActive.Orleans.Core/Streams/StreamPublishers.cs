@@ -13,11 +13,12 @@ internal sealed class StreamPublishers(
     private const int MostWaiting = 100_000;
 
     private readonly Dictionary<(GrainId?, QualifiedStreamId), Queue<Waiting>> _lines = [];
+    private GrainReference? _model;
 
     public Task PublishAsync(QualifiedStreamId stream, Publication publication)
     {
         var key = (contexts.GrainContext?.GrainId, stream);
-        var (waiting, grain) = (new Waiting(publication, bounds.Time.GetTimestamp()), SharedStreamGrain.Of(grains, stream));
+        var (waiting, grain) = (new Waiting(publication, bounds.Time.GetTimestamp()), GrainOf(stream));
         lock (_lines)
         {
             if (_lines.TryGetValue(key, out var line))
@@ -33,6 +34,13 @@ internal sealed class StreamPublishers(
 
         _ = SendAsync(key, grain);
         return waiting.Task;
+    }
+
+    /// <summary>By its id: finding a grain's class by its interface takes reflection each time.</summary>
+    private ISharedStreamGrain GrainOf(QualifiedStreamId stream)
+    {
+        var model = _model ??= (GrainReference)SharedStreamGrain.Of(grains, stream);
+        return (ISharedStreamGrain)grains.GetGrain(GrainId.Create(model.GrainId.Type, StreamKey.Of(stream)), model.InterfaceType);
     }
 
     private async Task SendAsync((GrainId?, QualifiedStreamId) key, ISharedStreamGrain stream)

@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory grains, IServiceProvider services) : IReminderRegistry
 {
-    private readonly string?[] _keys = new string?[runtime.Groups];
+    private readonly IGroupRemindersGrain?[] _groups = new IGroupRemindersGrain?[runtime.Groups];
     private readonly TimeSpan _shortest = ShortestPeriod(services);
 
     /// <inheritdoc/>
@@ -86,7 +86,7 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
     public IGroupRemindersGrain GroupOf(GrainId grain)
     {
         var group = runtime.GroupOf(grain);
-        return grains.GetGrain<IGroupRemindersGrain>(_keys[group.Value] ??= GroupRemindersGrain.KeyOf(group, runtime.Groups));
+        return _groups[group.Value] ??= grains.GetGrain<IGroupRemindersGrain>(GroupRemindersGrain.KeyOf(group, runtime.Groups));
     }
 }
 

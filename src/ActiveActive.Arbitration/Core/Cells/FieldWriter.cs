@@ -5,9 +5,9 @@ using System.Text;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Writes what <see cref="BodyReader"/> reads.</summary>
-internal sealed class FieldWriter
+internal sealed class FieldWriter(int capacity = 256)
 {
-    private readonly ArrayBufferWriter<byte> _bytes = new();
+    private readonly ArrayBufferWriter<byte> _bytes = new(capacity);
 
     public FieldWriter Byte(byte value) => Raw([value]);
 

@@ -45,13 +45,15 @@ internal sealed record LogHead(long Start, LogPage Tail)
             : new(start, tail) { Swept = swept, FirstPage = first, NextPage = next, BytesInPages = size, Note = note };
     }
 
-    public byte[] Encode() => Tail.WriteTo(
-        new FieldWriter().Byte(Format).Long(Start).Long(Swept).Long(FirstPage).Long(NextPage).Long(BytesInPages).Bytes(Note)).ToArray();
+    public byte[] Encode() => Tail.WriteTo(new FieldWriter(capacity: (int)Tail.Bytes + Note.Length + 128)
+        .Byte(Format).Long(Start).Long(Swept).Long(FirstPage).Long(NextPage).Long(BytesInPages).Bytes(Note)).ToArray();
 
     /// <returns>The next head, and the pages from <see cref="NextPage"/> on that must be stored before it.</returns>
     public (LogHead Head, IReadOnlyList<LogPage> Pages) Append(IEnumerable<ReadOnlyMemory<byte>> entries)
     {
-        var (pages, start, tail, size) = (new List<LogPage>(), Tail.Start, Tail.Entries.ToList(), Tail.Bytes);
+        var (pages, start, tail, size) =
+            (new List<LogPage>(), Tail.Start, new List<ReadOnlyMemory<byte>>(Tail.Entries.Count + 1), Tail.Bytes);
+        tail.AddRange(Tail.Entries);
         foreach (var entry in entries)
         {
             tail.Add(entry);

@@ -14,7 +14,7 @@ internal sealed record LogPage(long Start, IReadOnlyList<ReadOnlyMemory<byte>> E
     /// <summary>Whether it stands for unused positions before <see cref="End"/>. Such a page is not stored.</summary>
     public bool IsGap { get; init; }
 
-    public long Bytes => Entries.Sum(SizeOf);
+    public long Bytes { get; } = Entries.Sum(SizeOf);
 
     public ReadOnlyMemory<byte> this[long position] => Entries[(int)(position - Start)];
 
