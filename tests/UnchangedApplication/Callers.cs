@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime;
 using ActiveActive.Arbitration;
 
 namespace ActiveActive.Benchmarks.Application;
@@ -21,7 +20,7 @@ internal sealed class Callers(IClusterClient client, ILocalSiloDetails silo, IGr
         var groups = ownership?.Snapshot().Groups ?? [];
         var calls = order.Workload is { } workload ? await CallAsync(workload, order, groups) : [];
         return new(
-            calls.Sum(caller => caller.Requests), calls.Sum(caller => caller.Hops), ListenerGrain.Heard, JitInfo.GetCompilationTime(),
+            calls.Sum(caller => caller.Requests), calls.Sum(caller => caller.Hops), ListenerGrain.Heard,
             order.Collects ? GC.GetTotalMemory(forceFullCollection: true) : 0,
             groups.Count(group => group is { IsServedHere: true, InSync.Count: 2 }), groups.Sum(g => g.Epoch + g.InSyncVersion));
     }

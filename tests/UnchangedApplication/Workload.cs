@@ -29,8 +29,7 @@ internal sealed record SiloOrder(Workload? Workload = null, TimeSpan Time = defa
 /// <param name="Requests">Made for the order.</param>
 /// <param name="Hops">How often those went to another silo.</param>
 /// <param name="Heard">Events since it started.</param>
-/// <param name="Compiling">The JIT's time since then.</param>
 /// <param name="Heap">Live bytes, if they were measured.</param>
 /// <param name="WholeGroups">Those that it serves with both stores in sync.</param>
 /// <param name="Changes">Rises when a group changes hands or loses a store.</param>
-internal sealed record SiloAnswer(long Requests, long Hops, long Heard, TimeSpan Compiling, long Heap, int WholeGroups, long Changes);
+internal sealed record SiloAnswer(long Requests, long Hops, long Heard, long Heap, int WholeGroups, long Changes);

@@ -17,8 +17,14 @@ internal sealed class ApplicationSystem(string name) : IDisposable
 
     private static readonly SiteId[] Sites = [SiteId.Parse("a"), SiteId.Parse("b")];
 
-    /// <summary>As in a local world, so that the JIT does not first optimize all that ran at the start. In hexadecimal.</summary>
-    private static readonly Dictionary<string, string> Runtime = new() { ["DOTNET_TC_CallCountThreshold"] = "200" };
+    /// <summary>In hexadecimal.</summary>
+    private static readonly Dictionary<string, string> Runtime = new()
+    {
+        // As in a local world, so that the JIT does not first optimize all that ran at the start.
+        ["DOTNET_TC_CallCountThreshold"] = "200",
+        // Its thread stays, so that its time can be told.
+        ["DOTNET_TC_BackgroundWorkerTimeoutMs"] = "FFFFFF",
+    };
 
     /// <summary>Other systems start and work on the same cores. Nothing happens less often for these.</summary>
     private static readonly string[] Patience =
@@ -33,13 +39,17 @@ internal sealed class ApplicationSystem(string name) : IDisposable
     private readonly Stack<IDisposable> _parts = [];
     private readonly List<BenchmarkProcess> _silos = [];
     private readonly List<Process> _servers = [];
+    private readonly List<ProcessThread> _optimizers = [];
 
     public string Name => name;
 
     public bool HasSites { get; private set; }
 
     /// <summary>Processor time so far, in seconds: that of its silos, and that of its stores and arbiter.</summary>
-    public double[] Cpu => [_silos.Sum(silo => SecondsOf(silo.Process)), _servers.Sum(SecondsOf)];
+    public double[] Cpu => [_silos.Sum(silo => SecondsOf(silo.Process)) - Optimizing, _servers.Sum(SecondsOf)];
+
+    /// <summary>What that leaves out: the seconds of the JIT's background threads, which would go on for many minutes.</summary>
+    public double Optimizing => _optimizers.Sum(thread => thread.TotalProcessorTime.TotalSeconds);
 
     public async Task StartPlainAsync(int silos)
     {
@@ -132,6 +142,10 @@ internal sealed class ApplicationSystem(string name) : IDisposable
             "urls=http://127.0.0.1:0", .. settings,
         ]));
         lock (_silos) _silos.Add(silo);
+        lock (_optimizers) _optimizers.Add(silo.Process.Threads.Cast<ProcessThread>().First(Optimizes));
+
+        bool Optimizes(ProcessThread thread) => $"/proc/{silo.Process.Id}/task/{thread.Id}/comm" is var file && File.Exists(file)
+            && File.ReadAllText(file).StartsWith(".NET Tiered", StringComparison.Ordinal);
     }
 
     private T Own<T>(T part) where T : IDisposable

@@ -27,14 +27,12 @@ internal sealed class SystemMeter(ApplicationSystem system, Workload workload, T
     /// <summary>Works until the JIT has all but stopped. It optimizes in spurts, so one quiet slice is no proof.</summary>
     public async Task WarmUpAsync()
     {
-        for (var (slices, quiet) = (0, 0); quiet < 2 && slices < 30; slices++)
+        for (var (slices, quiet) = (0, 0); quiet < 3 && slices < 30; slices++)
         {
-            var before = await CompilingAsync();
+            var before = system.Optimizing;
             await CallAsync();
-            quiet = await CompilingAsync() - before < length.TotalSeconds / 10 ? quiet + 1 : 0;
+            quiet = system.Optimizing - before < length.TotalSeconds / 10 ? quiet + 1 : 0;
         }
-
-        async Task<double> CompilingAsync() => (await system.AskAsync(new())).Sum(silo => silo.Compiling.TotalSeconds);
     }
 
     /// <summary>Measures it at rest. All systems do so at once.</summary>
