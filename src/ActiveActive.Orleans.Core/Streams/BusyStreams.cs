@@ -1,6 +1,8 @@
 using System.IO.Hashing;
 using System.Text;
+using System.Threading.Channels;
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Silo.Streams;
 
@@ -16,7 +18,6 @@ internal sealed partial class BusyStreams(SharedStreams streams, IServiceProvide
 
     private const int WokenAtOnce = 16;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
     /// <summary>A stream can also be deactivated while its group stays, by an operator or for lack of memory.</summary>
@@ -47,13 +48,19 @@ internal sealed partial class BusyStreams(SharedStreams streams, IServiceProvide
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        for (var tended = new HashSet<HeldGroup>(); streams.Names.Count > 0 && !stoppingToken.IsCancellationRequested;)
+        if (streams.Names.Count == 0) return;
+        var (served, tended) = (Channel.CreateUnbounded<GroupId>(), new HashSet<HeldGroup>());
+        await using var stop = stoppingToken.Register(() => served.Writer.Complete());
+        services.GetRequiredService<StrongDiagnostics>().Changed += change =>
+        {
+            if (change is StrongEvent.Serving serving) served.Writer.TryWrite(serving.Group);
+        };
+        foreach (var group in Runtime.Activations.Keys) served.Writer.TryWrite(group);
+        await foreach (var group in served.Reader.ReadAllAsync(CancellationToken.None))
         {
             tended.RemoveWhere(held => held.IsClosed);
-            foreach (var group in Runtime.Activations.Keys)
-                if (Runtime.Engine.FindHeld(group) is { } held && Runtime.Engine.Serves(held) && tended.Add(held))
-                    _ = TendAsync(held, stoppingToken);
-            await Task.Delay(LookEvery, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Runtime.Engine.FindHeld(group) is { Holder.Phase: >= HolderPhase.Serving } held && tended.Add(held))
+                _ = TendAsync(held, stoppingToken);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed partial class NoteKeeper(ReplicationRuntime runtime, Lazy<IDataN
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(Period, runtime.Time);
+        using var timer = SharedTicks.Every(Period, runtime.Time);
         for (var looked = runtime.Time.GetTimestamp(); await timer.WaitForNextTickAsync(stopping);)
         {
             if (!_isDue && runtime.Time.GetElapsedTime(looked) < LookEvery) continue;

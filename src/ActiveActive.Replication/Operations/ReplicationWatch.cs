@@ -39,7 +39,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Period, runtime.Time);
+        using var timer = SharedTicks.Every(Period, runtime.Time);
         while (!cancellationToken.IsCancellationRequested)
         {
             try

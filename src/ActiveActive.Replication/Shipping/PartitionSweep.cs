@@ -57,7 +57,9 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     private TimeSpan UntilNext()
     {
         var period = runtime.Options.SweepPeriod.Ticks;
-        return TimeSpan.FromTicks(period - runtime.Time.GetElapsedTime(0).Ticks % period);
+        // A timer that has fired a little early must not sweep again at once.
+        var least = Math.Min(period / 2, 10 * TimeSpan.TicksPerMillisecond);
+        return TimeSpan.FromTicks(least + period - ((runtime.Time.GetElapsedTime(0).Ticks + least) % period));
     }
 
     private async Task SweepAsync(Action<string> mark, CancellationToken cancellationToken)

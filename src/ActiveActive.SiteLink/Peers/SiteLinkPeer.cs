@@ -207,7 +207,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         if (await TryConnectAsync(stopped).ConfigureAwait(false) is not { } session) return;
         var connectedAt = _context.Time.GetTimestamp();
         // Created before the session is published, so its time counts from now.
-        using var timer = new PeriodicTimer(_context.Options.KeepAliveInterval, _context.Time);
+        using var timer = SharedTicks.Every(_context.Options.KeepAliveInterval, _context.Time);
         Replace(session);
         var renew = await KeepAsync(session, timer, stopped).ConfigureAwait(false);
         if (_context.Time.GetElapsedTime(connectedAt) >= _context.Options.KeepAliveTimeout) WithRotation(r => r.Stable());

@@ -89,7 +89,7 @@ public sealed partial class StoreWatch : IAsyncDisposable
         var (judge, quietLooks) = (new StoreJudge(), 0L);
         var trial = Task.FromResult(StoreTrial.None);
         var (answered, refused, ended) = (0L, 0L, 0L);
-        using var timer = new PeriodicTimer(LookEvery, _time);
+        using var timer = SharedTicks.Every(LookEvery, _time);
         while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
         {
             // Read the sent count first, so that a write answered in between is not counted as unanswered.

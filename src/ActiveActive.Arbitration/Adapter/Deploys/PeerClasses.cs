@@ -24,7 +24,7 @@ internal sealed partial class PeerClasses(
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), ownership.Clock);
+        using var timer = SharedTicks.Every(TimeSpan.FromSeconds(1), ownership.Clock);
         while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false)) await RefreshAsync().ConfigureAwait(false);
     }
 

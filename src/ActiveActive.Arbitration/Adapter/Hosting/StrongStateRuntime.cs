@@ -252,7 +252,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private async Task TickAsync()
     {
-        using var timer = new PeriodicTimer(Engine.Options.TickEvery, Engine.Clock);
+        using var timer = SharedTicks.Every(Engine.Options.TickEvery, Engine.Clock);
         while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false)) Engine.Tick();
     }
 
