@@ -99,7 +99,7 @@ internal sealed class SharedStateHandler(SiteProviders providers, ProviderReader
 
     private static readonly MethodInfo Read = typeof(SharedStateHandler).GetMethod(nameof(ReadAsync), Members)!;
 
-    /// <summary>Every new grain of the other site asks. Only declared states are kept here, since callers can make up other types.</summary>
+    /// <summary>Every new grain of the other site asks. Only declared states are kept, which bounds it.</summary>
     private readonly ConcurrentDictionary<(GrainType Grain, string State), Func<FormerState, Task<byte[]>>> _readers = new();
 
     /// <inheritdoc/>

@@ -44,7 +44,8 @@ internal sealed class ApplicationReport(string[] systems, int baselines)
     {
         var file = Path.Combine(Directory.CreateDirectory(folder).FullName, "application");
         await File.WriteAllTextAsync($"{file}.md", _text.ToString());
-        await File.WriteAllTextAsync($"{file}.json", JsonSerializer.Serialize(new { systems, rounds = _rounds }, JsonSerializerOptions.Web));
+        var slices = JsonSerializer.Serialize(new { systems, rounds = _rounds }, JsonSerializerOptions.Web);
+        await File.WriteAllTextAsync($"{file}.json", slices);
         Console.WriteLine($"\nwritten to {file}.json, .md");
     }
 

@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Silo;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Sharing;
 using ActiveActive.Traffic;
@@ -57,10 +58,13 @@ public sealed class LocalityTests
         await sites.B.StopAsync(Stop);
         await Until.TrueAsync("the group to prefer site b before it is there", () =>
             sites.A.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { OwnerSite.Value: "a", PreferredSite.Value: "b" });
+        var doctor = new HomeSiteConcerns(sites.A.Services);
+        await Until.TrueAsync("site a to say that the group is away", () => doctor.Read().Any(one => one.Kind == "GroupsAwayFromHome"));
         await sites.B.StartAsync(Stop);
 
         await Until.TrueAsync("site b to own the group, and to be preferred", () =>
             sites.B.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { IsServedHere: true, PreferredSite.Value: "b" });
+        Assert.Empty(doctor.Read());
         Assert.Equal("2", await sites.A.Grains.Script<Declared>("y").AskAsync(grain => grain.IncrementAsync()));
     }
 

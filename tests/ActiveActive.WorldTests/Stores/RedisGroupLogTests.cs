@@ -27,12 +27,12 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
         {
             StoreIncarnation = Life, After = Base, Entries = [new(new(1), Base + 1, default, body)], Committed = Base + 1, Trim = Base + 1,
         });
-        var before = await DeletionsAsync();
+        var before = await CallsOfAsync("hdel");
 
         var trimmed = await ExecuteAsync(new(4, StoreRequestKind.Trim, new(1), "x") { StoreIncarnation = Life, Trim = Base + 1 });
 
         Assert.Equal(Base + 1, trimmed.Confirmed);
-        Assert.Equal(1, await DeletionsAsync() - before);
+        Assert.Equal(1, await CallsOfAsync("hdel") - before);
 
         async Task<LogReply> ExecuteAsync(StoreRequest request)
         {
@@ -40,14 +40,32 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
             Assert.Equal(LogStatus.Accepted, reply.Status);
             return reply;
         }
+    }
 
-        async Task<long> DeletionsAsync()
+    [Fact]
+    public async Task Trim_AppendsCameThroughThisSiloOrAnother_TakesOneScriptOrTwo()
+    {
+        await using var own = await ConnectAsync(batches: true);
+        await using var other = await ConnectAsync(batches: true);
+        await CreateAsync(own, new(1), new GroupLog(Life));
+        var scripts = new List<long>();
+
+        foreach (var (after, silo) in new[] { own, own, other, own }.Index())
         {
-            using var redis = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
-            var commands = (await redis.GetServers()[0].InfoAsync("commandstats")).SelectMany(section => section);
-            var calls = commands.FirstOrDefault(command => command.Key == "cmdstat_hdel").Value;
-            return calls is null ? 0 : long.Parse(calls.Split('=', ',')[1], System.Globalization.CultureInfo.InvariantCulture);
+            var (place, body) = (after + 1, new CommitBody($"cell é{after}", [], [], new byte[1]) { Term = "0123456789ab" });
+            var trim = new StoreRequest(place, StoreRequestKind.Trim, new(1), "x") { StoreIncarnation = Life, Trim = place };
+            var append = trim with
+            {
+                Kind = StoreRequestKind.Append, After = after, Entries = [new(new(1), place, default, body.Encode())], Committed = place,
+            };
+            await silo.ExecuteAsync(new(1), append, Life, Cancellation);
+            var before = await CallsOfAsync("hstrlen");
+            Assert.Equal(place, (await own.ExecuteAsync(new(1), trim, Life, Cancellation)).Confirmed);
+            scripts.Add(await CallsOfAsync("hstrlen") - before);
         }
+
+        // The first has to learn the generation.
+        Assert.Equal([2, 1, 2, 1], scripts);
     }
 
     /// <summary>
@@ -101,5 +119,13 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
         for (var seed = 1; seed <= 20; seed++)
             if (await CompareTogetherAsync(store, seed) is not null) return;
         Assert.Fail($"nothing was noticed without '{rule}'");
+    }
+
+    private async Task<long> CallsOfAsync(string name)
+    {
+        using var redis = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
+        var commands = (await redis.GetServers()[0].InfoAsync("commandstats")).SelectMany(section => section);
+        var calls = commands.FirstOrDefault(command => command.Key == $"cmdstat_{name}").Value;
+        return calls is null ? 0 : long.Parse(calls.Split('=', ',')[1], System.Globalization.CultureInfo.InvariantCulture);
     }
 }

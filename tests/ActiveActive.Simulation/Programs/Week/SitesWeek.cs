@@ -26,13 +26,14 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
     /// <param name="options">The judge's.</param>
     /// <param name="isTight">Whether the bounds are a tenth of their defaults, or the least allowed.</param>
     /// <param name="isPatient">Whether timeouts are too long for a busy machine to reach, instead of production's.</param>
-    public static async Task<SitesWeek> StartAsync(JudgeOptions options, bool isTight, bool isPatient)
+    /// <param name="affinity">The rule.</param>
+    public static async Task<SitesWeek> StartAsync(JudgeOptions options, bool isTight, bool isPatient, string affinity = "none")
     {
         var (meetings, world) = (new Meetings(), new TwoSitesOptions
         {
             LikeProduction = true,
             Log = options.IsTraced ? new SiloLog() : null,
-            Settings = { ["Sharing:Default"] = "Strong", ["Strong:Groups"] = $"{Groups}" },
+            Settings = { ["Sharing:Default"] = "Strong", ["Strong:Groups"] = $"{Groups}", ["Strong:Affinity"] = affinity },
         });
         if (isPatient)
         {

@@ -5,7 +5,7 @@ namespace ActiveActive.Simulation.Programs;
 
 /// <summary>
 /// Programs that are too large to replay turn by turn, so their work is counted: what plain Orleans does exactly once, the product must do
-/// exactly once. Also with a tenth of its bounds.
+/// exactly once. Also with a tenth of its bounds, and under an affinity rule.
 /// </summary>
 /// <param name="options">How it runs.</param>
 /// <param name="without">Days and work that its weeks do not have.</param>
@@ -27,7 +27,9 @@ public sealed class WeekJudge(JudgeOptions options, params IReadOnlyCollection<C
     public async Task<Finding?[]> JudgeAsync(IReadOnlyList<Tree<Chore>> programs)
     {
         var findings = new List<Finding?>();
-        foreach (var week in programs) findings.Add(await JudgeAsync(week, isTight: false) ?? await JudgeAsync(week, isTight: true));
+        foreach (var week in programs)
+            findings.Add(await JudgeAsync(week, isTight: false) ?? await JudgeAsync(week, isTight: true)
+                ?? await JudgeAsync(week, isTight: false, affinity: "key"));
         return [.. findings];
     }
 
@@ -42,9 +44,9 @@ public sealed class WeekJudge(JudgeOptions options, params IReadOnlyCollection<C
     internal static string Describe(IEnumerable<Finding> faults) => string.Join(
         '\n', faults.GroupBy(fault => fault.Kind).Select(same => $"{same.Key} ({same.Count()} times; {same.First().Detail})").Order());
 
-    private async Task<Finding?> JudgeAsync(Tree<Chore> week, bool isTight)
+    private async Task<Finding?> JudgeAsync(Tree<Chore> week, bool isTight, string affinity = "none")
     {
-        var ours = await RunAsync(await SitesWeek.StartAsync(options, isTight, isPatient: false), week);
+        var ours = await RunAsync(await SitesWeek.StartAsync(options, isTight, isPatient: false, affinity), week);
         _pieces += week.Walk().Sum(line => line.Tree.Value.Grains * line.Tree.Value.Pieces);
         if (ours.Count == 0) return null; // whatever plain Orleans does
 

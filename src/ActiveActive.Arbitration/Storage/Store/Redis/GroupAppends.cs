@@ -20,10 +20,10 @@ internal sealed class GroupAppends
 
     private readonly ScriptedStore _store;
     private readonly GroupLogStore _logs;
-    private readonly RedisKey[] _keys;
+    private readonly StrongKeys _keys;
     private readonly int _groups;
     private readonly StoreScript _script;
-    private readonly TrimGuess[] _trims;
+    private readonly Log?[] _known;
     private readonly StoreLane<Append, long> _lane;
 
     /// <param name="store">The store; must have been connected with <see cref="Script"/> and <see cref="GroupLogStore.Script"/>.</param>
@@ -33,9 +33,8 @@ internal sealed class GroupAppends
     /// <param name="script">A substitute script, to test the tests; null for <see cref="Script"/>.</param>
     public GroupAppends(ScriptedStore store, GroupLogStore logs, StrongKeys keys, int groups, StoreScript? script = null)
     {
-        (_store, _logs, _groups, _script) = (store, logs, groups, script ?? Script);
-        _keys = [.. Enumerable.Range(0, groups).Select(group => keys.Log(new(group)))];
-        _trims = [.. Enumerable.Range(0, groups).Select(_ => new TrimGuess())];
+        (_store, _logs, _keys, _groups, _script) = (store, logs, keys, groups, script ?? Script);
+        _known = new Log?[groups];
         _lane = new(AppendAsync, new StoreLaneBounds(MostAppends, MostBytes, MostWaiting, groups), ScriptsAtOnce);
     }
 
@@ -47,11 +46,11 @@ internal sealed class GroupAppends
         GroupId group, StoreRequest request, string incarnation, CancellationToken cancellationToken)
     {
         if (request.Kind == StoreRequestKind.Trim && group.Value < _groups)
-            return await _logs.TrimAsync(group, request, incarnation, _trims[group.Value], cancellationToken).ConfigureAwait(false);
+            return await _logs.TrimAsync(group, request, incarnation, LogOf(group).NextTrim, cancellationToken).ConfigureAwait(false);
         if (request.Kind == StoreRequestKind.Append && request.Entries.Count is > 0 and <= GroupLogStore.MaxEntries
             && group.Value < _groups)
         {
-            _trims[group.Value].OnAppended(request.Entries);
+            LogOf(group).NextTrim.OnAppended(request.Entries);
             var committed = await _lane.RunAsync(new(group, request)).WaitAsync(cancellationToken).ConfigureAwait(false);
             if (committed >= 0)
                 return new(
@@ -69,7 +68,7 @@ internal sealed class GroupAppends
         for (var i = 0; i < keys.Length; i++)
         {
             var (group, request) = appends[i];
-            keys[i] = _keys[group.Value];
+            keys[i] = LogOf(group).Key;
             ReadOnlySpan<RedisValue> head =
             [
                 request.Entries.Count, request.StoreIncarnation, request.Epoch.Value, request.Nonce, request.After, request.Committed,
@@ -81,6 +80,10 @@ internal sealed class GroupAppends
 
         return (long[])(await _store.RunAsync(_script, keys, arguments).ConfigureAwait(false))!;
     }
+
+    private Log LogOf(GroupId group) => _known[group.Value] ??= new(_keys.Log(group), new());
+
+    private sealed record Log(RedisKey Key, TrimGuess NextTrim);
 
     private readonly record struct Append(GroupId Group, StoreRequest Request) : IStoreRequest
     {
