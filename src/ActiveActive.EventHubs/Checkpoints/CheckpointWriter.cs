@@ -46,7 +46,7 @@ internal sealed partial class CheckpointWriter : IAsyncDisposable
     private async Task RunAsync()
     {
         await Task.Yield();
-        using var timer = SharedTicks.Every(_interval, _time);
+        using var timer = new PeriodicTimer(_interval, _time);
         try
         {
             while (await timer.WaitForNextTickAsync(_stopping.Token))
