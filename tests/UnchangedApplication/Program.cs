@@ -14,6 +14,8 @@ var settings = builder.Configuration;
 if (settings["Silo:Site"] is not null) builder.AddActiveActiveSilo(orleans => Configure(orleans));
 else
     builder.UseOrleans(orleans => Configure(orleans)
+        // The default goes by the silos' load, and on one machine sends anything from one to seven of eight calls to the other.
+        .ConfigureServices(services => services.AddSingleton<PlacementStrategy, RandomPlacement>())
         .Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = "plain")
         .ConfigureEndpoints(IPAddress.Loopback, settings.GetValue<int>("Silo:SiloPort"), settings.GetValue<int>("Silo:GatewayPort")));
 

@@ -55,17 +55,17 @@ internal sealed class ApplicationBenchmark(BenchmarkOptions options, Action<stri
 
         await Task.WhenAll(meters.Select(meter => meter.BeginAsync()));
         SystemMeter[] line = [.. meters, meters[0]];
-        var (rounds, control) = (new List<Task<Slice[]>>(), new List<double>());
+        var (rounds, control) = (new List<Slice[]>(), new List<double>());
         foreach (var order in Turns.Of(line.Length, options.Pairs, control, new Random(options.Seed)))
         {
-            var slices = new Task<Slice>[line.Length];
+            var slices = new Slice[line.Length];
             foreach (var index in order) slices[index] = await line[index].RunAsync();
-            rounds.Add(Task.WhenAll(slices));
-            control.Add((await slices[^1]).CpuMicrosecondsPerOperation / (await slices[0]).CpuMicrosecondsPerOperation);
+            rounds.Add(slices);
+            control.Add(slices[^1].CpuMicrosecondsPerOperation / slices[0].CpuMicrosecondsPerOperation);
             progress(Invariant($"{workload.Name}: round {rounds.Count} of at least {options.Pairs}, control {control[^1]:0.00}"));
         }
 
         await Task.WhenAll(meters.Select(meter => meter.EndAsync()));
-        report.Add(workload, await Task.WhenAll(rounds), Interval.Of(control), meters);
+        report.Add(workload, [.. rounds], Interval.Of(control), meters);
     }
 }
