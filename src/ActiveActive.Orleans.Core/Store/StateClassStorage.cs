@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActiveActive.Silo.Import;
 using Orleans.Storage;
 
 namespace ActiveActive.Silo;
@@ -27,9 +28,8 @@ internal sealed class StateClassStorage(IGrainStorage inner, int maxBytes = int.
                 $"the state '{stateName}' of {grainId} cannot be read by this version and is left as it is: {pass.Refusal.Message}");
         }
 
-        // Every new shared grain looks here, and each entry is work for the garbage collector.
-        if (grainState.RecordExists) Know(grainState);
-        else _known.Remove(grainState);
+        // Every new shared grain looks here for something to import, and each entry is work for the garbage collector.
+        if (grainState.RecordExists || !ProviderReader.IsReading) Know(grainState);
     }
 
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)

@@ -63,7 +63,7 @@ internal sealed record RecordAnswer([property: Id(0)] StateRecord Record, [prope
     [Id(2)]
     public ReadOnlyMemory<byte> Prepared { get; init; }
 
-    /// <summary>That of a write, if its holder has worked it out.</summary>
-    [Id(3)]
+    /// <summary>That of a write, if it was worked out in this silo.</summary>
+    [field: NonSerialized]
     public string? ETag { get; init; }
 }
