@@ -14,7 +14,6 @@ internal sealed record Workload(string Name, string Title, int Callers, int? Key
     public static readonly Workload Reminder = new("reminder", "registering a reminder", Callers: 64, Keys: null, PerSlice: 4_000);
     public static readonly Workload Event = new("event", "a stream event", Callers: 64, Keys: 64, PerSlice: 20_000);
 
-    /// <summary>Events come last: a stream drops them for minutes afterwards.</summary>
     public static readonly Workload[] All = [Read, Write, New, Reminder, Event];
 }
 

@@ -15,14 +15,24 @@ internal sealed class ApplicationBenchmark(BenchmarkOptions options, Action<stri
     /// <returns>Whether every workload's run was valid.</returns>
     public async Task<bool> RunAsync(IEnumerable<Workload> workloads, string[] builds)
     {
-        await StartAsync(builds);
-        var report = new ApplicationReport([.. _systems.Select(system => system.Name)], baselines: builds is [] ? 2 : builds.Length);
-        foreach (var workload in workloads) await MeasureAsync(workload, report);
+        var report = new ApplicationReport(baselines: builds is [] ? 2 : builds.Length);
+        foreach (var workload in workloads)
+        {
+            // New processes for each: collecting an earlier workload's grains would make single slices several times as costly.
+            await StartAsync(builds);
+            await MeasureAsync(workload, report);
+            Dispose();
+        }
+
         await report.WriteAsync(options.Folder);
         return report.IsValid;
     }
 
-    public void Dispose() => _systems.ForEach(system => system.Dispose());
+    public void Dispose()
+    {
+        foreach (var system in _systems) system.Dispose();
+        _systems.Clear();
+    }
 
     private async Task StartAsync(string[] builds)
     {

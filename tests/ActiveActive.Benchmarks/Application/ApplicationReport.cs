@@ -6,12 +6,12 @@ using static System.FormattableString;
 namespace ActiveActive.Benchmarks.Application;
 
 /// <summary>A table for each workload, printed as soon as it is known, and every slice as JSON.</summary>
-/// <param name="systems">Their names.</param>
-/// <param name="baselines">How many of the first the others are compared with.</param>
-internal sealed class ApplicationReport(string[] systems, int baselines)
+/// <param name="baselines">How many of the first systems the others are compared with.</param>
+internal sealed class ApplicationReport(int baselines)
 {
     private readonly Dictionary<string, Slice[][]> _rounds = [];
     private readonly StringBuilder _text = new();
+    private string[] _systems = [];
 
     public bool IsValid { get; private set; } = true;
 
@@ -21,10 +21,11 @@ internal sealed class ApplicationReport(string[] systems, int baselines)
     /// <param name="meters">Those of the systems.</param>
     public void Add(Workload workload, Slice[][] rounds, Interval control, SystemMeter[] meters)
     {
+        _systems = Array.ConvertAll(meters, meter => meter.Name);
         _rounds.Add(workload.Name, rounds);
         IsValid &= !Turns.IsVoid(control);
         Say($"\n**{workload.Title}**: {rounds.Length} rounds, control {control}{(Turns.IsVoid(control) ? ", VOID" : "")}\n");
-        Say($"| | {string.Concat(systems[..baselines].Select(name => $"CPU time / {name} | "))}µs in silos + servers | a second | |");
+        Say($"| | {string.Concat(_systems[..baselines].Select(name => $"CPU time / {name} | "))}µs in silos + servers | a second | |");
         Say($"|{string.Concat(Enumerable.Repeat("---|", baselines + 4))}");
         foreach (var (index, meter) in meters.Index())
         {
@@ -44,7 +45,7 @@ internal sealed class ApplicationReport(string[] systems, int baselines)
     {
         var file = Path.Combine(Directory.CreateDirectory(folder).FullName, "application");
         await File.WriteAllTextAsync($"{file}.md", _text.ToString());
-        var slices = JsonSerializer.Serialize(new { systems, rounds = _rounds }, JsonSerializerOptions.Web);
+        var slices = JsonSerializer.Serialize(new { systems = _systems, rounds = _rounds }, JsonSerializerOptions.Web);
         await File.WriteAllTextAsync($"{file}.json", slices);
         Console.WriteLine($"\nwritten to {file}.json, .md");
     }

@@ -56,7 +56,10 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
             var trim = new StoreRequest(place, StoreRequestKind.Trim, new(1), "x") { StoreIncarnation = Life, Trim = place };
             var append = trim with
             {
-                Kind = StoreRequestKind.Append, After = after, Entries = [new(new(1), place, default, body.Encode())], Committed = place,
+                Kind = StoreRequestKind.Append,
+                After = after,
+                Entries = [new(new(1), place, default, body.Encode())],
+                Committed = place,
             };
             await silo.ExecuteAsync(new(1), append, Life, Cancellation);
             var before = await CallsOfAsync("hstrlen");
