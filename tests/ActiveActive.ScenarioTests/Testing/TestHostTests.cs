@@ -26,7 +26,7 @@ public sealed class TestHostTests
     {
         var second = new TaskCompletionSource<OwnershipEngine>();
         await using var sites = await TwoSites.StartAsync(
-            silo => silo.AddStartupTask((services, _) => DelayFirstAsync(services), ServiceLifecycleStage.First),
+            silo => silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(own => new FirstStage(() => DelayFirstAsync(own))),
             new() { Settings = { ["Strong:SiteGrace"] = "00:00:00", ["Strong:Groups"] = "2", ["Strong:LeaseDuration"] = "00:03:00" } });
         var ownership = sites.A.Services.GetRequiredService<IGroupOwnership>();
 
@@ -56,4 +56,11 @@ public sealed class TestHostTests
     [InlineData("a", "b")]
     public Task Stores_OfAnUnknownSiteOrOneForBoth_AreRefused(string one, string other) => Assert.ThrowsAsync<ArgumentException>(
         () => TwoSites.StartAsync(options: new() { Stores = { [one] = "127.0.0.1:1", [other] = "127.0.0.1:1" } }));
+
+    /// <summary>A start-up task would not hold the silo back: it runs only once grains can be called.</summary>
+    private sealed class FirstStage(Func<Task> start) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        public void Participate(ISiloLifecycle lifecycle) =>
+            lifecycle.Subscribe(nameof(FirstStage), ServiceLifecycleStage.First, _ => start());
+    }
 }
