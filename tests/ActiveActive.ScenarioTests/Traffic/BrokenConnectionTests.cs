@@ -24,7 +24,7 @@ public sealed class BrokenConnectionTests
             a, b, o => (o.MaxAttempts, o.Health.ProbeTimeout) = (100, TimeSpan.FromSeconds(1)), patienceWithA: TimeSpan.FromSeconds(1),
             clock);
         await witness.WaitForHealthAsync(SiteHealth.Up, SiteHealth.Up);
-        await app.WaitForHealthAsync(SiteHealth.Up, SiteHealth.Up);
+        await clock.RunUntilSitesAreUpAsync(app);
         var grain = app.Client.GetGrain<ITrialGrain>("stalled");
         Assert.Equal("a", await witness.Client.GetGrain<ITrialGrain>("stalled").Add());
 
@@ -180,6 +180,26 @@ public sealed class BrokenConnectionTests
     }
 
     [Fact]
+    public async Task Site_FirstProbeIsNeverAnswered_IsUpAfterALaterOne()
+    {
+        await using var a = new TestCluster("a");
+        await using var b = new TestCluster("b");
+        await Task.WhenAll(a.StartAsync(), b.StartAsync());
+        var clock = new SteppedClock();
+        a.Probes.Close();
+        await using var app = await TestClient.StartAsync(a, b, clock: clock);
+        using var gate = a.Probes;
+        await gate.NextAsync().WaitAsync(LastResort.Limit);
+        Assert.Equal(SiteHealth.Unknown, app.Control.Snapshot.Sites[0].Health);
+
+        var up = clock.RunUntilSitesAreUpAsync(app);
+        (await gate.NextAsync().WaitAsync(LastResort.Limit)).SetResult();
+        await up;
+
+        Assert.Equal(SiteHealth.Up, app.Control.Snapshot.Sites[0].Health);
+    }
+
+    [Fact]
     public async Task Enumeration_AnswerLost_EndsWithAnErrorAndSkipsNothing()
     {
         await using var a = new TestCluster("a");
@@ -187,7 +207,7 @@ public sealed class BrokenConnectionTests
         await Task.WhenAll(a.StartAsync(), b.StartAsync());
         var clock = new SteppedClock();
         await using var app = await TestClient.StartAsync(a, b, patienceWithA: TimeSpan.FromSeconds(1), clock: clock);
-        await app.WaitForHealthAsync(SiteHealth.Up, SiteHealth.Up);
+        await clock.RunUntilSitesAreUpAsync(app);
         var items = new List<string>();
 
         await Assert.ThrowsAnyAsync<ActiveActiveException>(async () =>

@@ -1,3 +1,4 @@
+using ActiveActive.Traffic;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ActiveActive.Tests.Traffic;
@@ -28,6 +29,17 @@ internal sealed class SteppedClock : FakeTimeProvider
     {
         if (length <= LongestPause) _ = Task.Run(() => Advance(LongestPause));
     };
+
+    /// <summary>
+    /// For a client with a short timeout: Orleans counts that in real time, so a busy machine fails the first probe, and the next one is
+    /// due only when this clock moves.
+    /// </summary>
+    public Task RunUntilSitesAreUpAsync(TestClient app) => Until.HoldsAsync("both sites to be up", () =>
+    {
+        var behind = app.Control.Snapshot.Sites.FirstOrDefault(site => site.Health != SiteHealth.Up);
+        if (behind is not null) Advance(TimeSpan.FromMilliseconds(100));
+        return Task.FromResult(behind?.ToString());
+    });
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -204,7 +204,7 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
     /// <summary>
     /// For calls that site a never answers. The grain is activated first, so that only the call counts towards the timeout.
     /// </summary>
-    private async Task<TestClient> ImpatientAsync(Action<MultiClusterClientOptions>? configure = null, TimeProvider? clock = null)
+    private async Task<TestClient> ImpatientAsync(Action<MultiClusterClientOptions>? configure = null, SteppedClock? clock = null)
     {
         await EffectsAsync();
         var app = await TestClient.StartAsync(
@@ -217,7 +217,7 @@ public sealed class UncertainCallTests(TwoClusters clusters) : IClassFixture<Two
             },
             patienceWithA: TimeSpan.FromSeconds(1),
             clock);
-        await app.WaitForHealthAsync(SiteHealth.Up, SiteHealth.Up);
+        await (clock?.RunUntilSitesAreUpAsync(app) ?? app.WaitForHealthAsync(SiteHealth.Up, SiteHealth.Up));
         return app;
     }
 
