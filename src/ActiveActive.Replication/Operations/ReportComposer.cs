@@ -30,6 +30,12 @@ internal static class ReportComposer
         };
     }
 
+    /// <summary>A silent silo may be shipping partitions that the others still take for theirs.</summary>
+    /// <param name="answers">Of each active silo; null if it has not answered.</param>
+    /// <param name="partitions">How many the site has.</param>
+    public static bool HasHeardAll(IReadOnlyCollection<SiloFigures?> answers, int partitions) =>
+        !answers.Contains(null) && answers.SelectMany(silo => silo?.Owned ?? []).Distinct().Count() == partitions;
+
     /// <summary>What arrived, by origin; percentiles over what all silos remember.</summary>
     public static IReadOnlyList<ReceivedFigures> Received(IEnumerable<SiteId> peers, IReadOnlyCollection<SiloFigures> silos)
     {

@@ -49,7 +49,7 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
         var asked = active.Select(s => AskAsync(s.Key)).ToArray();
         var answers = await Task.WhenAll(asked);
         var silos = answers.OfType<SiloFigures>().ToArray();
-        var everyoneAnswered = silos.SelectMany(s => s.Owned).Distinct().Count() == runtime.Keys.Count && !runtime.Store.IsMoving;
+        var everyoneAnswered = ReportComposer.HasHeardAll(answers, runtime.Keys.Count) && !runtime.Store.IsMoving;
         var now = runtime.Time.GetUtcNow();
         long Since(Func<PartitionCounts, long> time) =>
             counts.Select(time).Where(t => t > 0).DefaultIfEmpty(now.ToUnixTimeMilliseconds()).Min();
