@@ -61,6 +61,22 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void Race_EarlierCallIsSlowToComeBack_ItsGrainIsLetInAndWaitsOnlyAWhile()
+    {
+        var departure = Depart(active: 1);
+        Assert.Equal(ActivationFate.Ends, AtRelay(Earlier).Fate);
+
+        Look(departure, 900);
+
+        Assert.True(_group.TryActivate(_silo.Ownership, Other, _silo.Now));
+        Assert.False(departure.Releases(Other, isQuiet: true));
+        Look(departure, 400);
+        Assert.False(departure.Releases(Other, isQuiet: true));
+        Look(departure, 100);
+        Assert.True(departure.Releases(Other, isQuiet: true));
+    }
+
+    [Fact]
     public void Race_ReentrantGrainWaitsForOneThatCallsItLater_ThatCallIsServed()
     {
         var (departure, back) = (Depart(active: 1), Later with { Grain = Leaving });

@@ -12,18 +12,22 @@ internal sealed class Departure
 {
     private static readonly TimeSpan StuckAfter = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The call that a grain was wanted for may never come again.</summary>
+    /// <summary>
+    /// The call that a grain was wanted for may never come again. This counts from when the grain is first kept for it: until then it costs
+    /// nothing, and in a burst the call takes longer to come back.
+    /// </summary>
     private static readonly TimeSpan WantedFor = TimeSpan.FromMilliseconds(500);
 
     private readonly IReadOnlyList<GroupAdmission> _groups;
     private readonly TimeSpan _patience;
-    private readonly Dictionary<GrainId, (MonotonicTime At, bool IsForStuck)> _wanted = [];
+    private readonly Dictionary<GrainId, (MonotonicTime? KeptSince, bool IsForStuck)> _wanted = [];
     private readonly HashSet<GrainId> _everStuck = [];
     private HashSet<GrainId> _waiting = [];
     private HashSet<GrainId> _stuck = [];
     private HashSet<GrainId>? _openExcept;
     private (int Remaining, int Busy) _least = (int.MaxValue, 0);
     private long? _committed;
+    private MonotonicTime _lookedAt;
     private MonotonicTime _advancedAt;
     private MonotonicTime _wroteAt = MonotonicTime.Never;
     private MonotonicTime _nextStuckLook;
@@ -38,6 +42,7 @@ internal sealed class Departure
     public Departure(IReadOnlyList<GroupAdmission> groups, long since, MonotonicTime now, TimeSpan patience)
     {
         (_groups, Since, _advancedAt, _nextStuckLook, _patience) = (groups, since, now, now + StuckAfter, patience);
+        _lookedAt = now;
         foreach (var group in groups) group.Departure = this;
     }
 
@@ -75,9 +80,9 @@ internal sealed class Departure
     public bool IsWanted(GrainId grain) => _wanted.ContainsKey(grain);
 
     /// <summary>A call has reached a relay. If it has to be served first, its grain may be activated once more.</summary>
-    public void Offer(in CallFacts call, MonotonicTime now)
+    public void Offer(in CallFacts call)
     {
-        if (_sealedAt is null && Needs(call) && _wanted.TryAdd(call.Grain, (now, !IsEarlier(call)))) Version++;
+        if (_sealedAt is null && Needs(call) && _wanted.TryAdd(call.Grain, (null, !IsEarlier(call)))) Version++;
     }
 
     /// <summary>A call has reached its grain. If it has to be served first, the grain may deactivate after it.</summary>
@@ -89,7 +94,12 @@ internal sealed class Departure
     }
 
     /// <summary>Whether a grain deactivates now. One that is never quiet gets half the patience to end its calls and save.</summary>
-    public bool Releases(GrainId grain, bool isQuiet) => (isQuiet || _isFirm) && !IsWanted(grain);
+    public bool Releases(GrainId grain, bool isQuiet)
+    {
+        if (!_wanted.TryGetValue(grain, out var wanted)) return isQuiet || _isFirm;
+        _wanted[grain] = wanted with { KeptSince = wanted.KeptSince ?? _lookedAt };
+        return false;
+    }
 
     /// <summary>Lets time pass.</summary>
     /// <param name="now">The present.</param>
@@ -98,6 +108,7 @@ internal sealed class Departure
     /// <param name="waiting">The leaving grains that wait for others.</param>
     public DepartureStep Look(MonotonicTime now, int remaining, long committed, IEnumerable<GrainId> waiting)
     {
+        _lookedAt = now;
         var busy = _groups.Sum(group => group.Busy) + Recalled.Sum(roster => roster.CountAtGuests(now));
         if (busy == 0 && !IsOfGuest) return Seal(now, DepartureStep.Done);
         if (busy == 0 || (remaining, busy).CompareTo(_least) < 0) (_least, _advancedAt) = ((remaining, busy), now);
@@ -115,7 +126,7 @@ internal sealed class Departure
             return Seal(now, remaining == 0 ? DepartureStep.GoOn : DepartureStep.CutOff);
 
         foreach (var (grain, wanted) in _wanted)
-            if (now - wanted.At >= WantedFor) _wanted.Remove(grain);
+            if (now - wanted.KeptSince >= WantedFor) _wanted.Remove(grain);
 
         // What is let in needs time to leave again.
         FindStuck(now, _isFirm ? [] : waiting.Concat(Recalled.SelectMany(roster => roster.Waiting)));

@@ -70,12 +70,12 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         if (HolderIn(silo) is not { } holder)
         {
             if (!activation.IsRelay || Residents is null) return Elsewhere(silo, now, call, activation);
-            if (!call.IsToParticipant) Departure?.Offer(call, now);
-            return TakesAsGuest(silo, call.Grain, now) ? AtRelay(Locate(silo, now), now, call) : Elsewhere(silo, now, call, activation);
+            if (!call.IsToParticipant) Departure?.Offer(call);
+            return TakesAsGuest(silo, call.Grain, now) ? AtRelay(Locate(silo, now), call) : Elsewhere(silo, now, call, activation);
         }
 
         var here = new GroupLocation(GroupWhereabouts.Here, silo.Self, holder.Epoch);
-        if (activation.IsRelay) return AtRelay(here, now, call);
+        if (activation.IsRelay) return AtRelay(here, call);
 
         // Another silo may have run the grain between two holds.
         if (activation.Holder != holder) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
@@ -118,10 +118,10 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         return left > TimeSpan.Zero ? new(RulingKind.Wait, Patience: left) : Answer(call, RulingKind.Redirect, holder);
     }
 
-    private Ruling AtRelay(GroupLocation here, MonotonicTime now, in CallFacts call)
+    private Ruling AtRelay(GroupLocation here, in CallFacts call)
     {
         // What the departure waits for may be waiting for this call. A participant has no locks here, or it would not be a relay.
-        if (!call.IsToParticipant) Departure?.Offer(call, now);
+        if (!call.IsToParticipant) Departure?.Offer(call);
         if (Departure?.IsWanted(call.Grain) != false) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
 
         // Answered before a gateway takes the silence for a lost call.
