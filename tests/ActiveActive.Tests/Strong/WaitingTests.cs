@@ -77,6 +77,28 @@ public sealed class WaitingTests
         Assert.True(pacer.TryStart(busy));
     }
 
+    [Theory]
+    [InlineData(0, 64)]
+    [InlineData(10, 64)]
+    [InlineData(40, 16)]
+    [InlineData(60_000, 8)]
+    public void Pacer_ThePoolGoesRoundSlowly_StartsFewerButNeverNone(int milliseconds, int eachProcessor) =>
+        Assert.Equal(eachProcessor * Environment.ProcessorCount, Pacer.AllowedAfter(TimeSpan.FromMilliseconds(milliseconds)));
+
+    [Fact]
+    public async Task Pacer_ThousandsOfSendersWait_DeactivationsAndRedirectedCallsHaveEveryThirdTurn()
+    {
+        const int Each = 1_000;
+        var (pacer, turns) = (new Pacer(), 0);
+        var senders = Enumerable.Range(0, Each).Select(n => GrainId.Create("sender", $"{n}"))
+            .Concat(Enumerable.Repeat(Pacer.Redirected, Each)).Concat(Enumerable.Repeat(Pacer.Deactivations, Each));
+
+        // From within a round, so that none starts before all are in line.
+        var places = await await pacer.StartAsync(default, () => Task.WhenAll(senders.Select(one => pacer.StartAsync(one, () => turns++))));
+
+        Assert.All(places.Chunk(Each), kind => Assert.Equal(Enumerable.Range(0, Each), kind.Select(place => place / 3)));
+    }
+
     [Fact]
     public async Task Pacer_OneSenderHasABurst_ItKeepsItsOrderAndAnotherDoesNotWaitForIt()
     {

@@ -32,10 +32,13 @@ internal sealed class RedirectedCalls(
         followed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(100, 2 << Math.Min(followed, 6)));
 
     /// <inheritdoc/>
-    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        Runtime.Engine.Pacer.TryStart(SenderTo(reference)) || TransactionCalls.HoldsLocks(request)
+    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        var sender = StrongGroups.IsNotForwarded(reference.GrainId) ? default : Contexts.GrainContext?.GrainId ?? default;
+        return Runtime.Engine.Pacer.TryStart(sender) || TransactionCalls.HoldsLocks(request)
             ? CallAsync<T>(reference, request, options)
-            : new(CallInTurnAsync<T>(reference, request, options));
+            : new(CallInTurnAsync<T>(sender, reference, request, options));
+    }
 
     /// <inheritdoc/>
     public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -48,13 +51,10 @@ internal sealed class RedirectedCalls(
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
-    private GrainId SenderTo(GrainReference called) =>
-        StrongGroups.IsNotForwarded(called.GrainId) ? default : Contexts.GrainContext?.GrainId ?? default;
-
-    private Task<T?> CallInTurnAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    private Task<T?> CallInTurnAsync<T>(GrainId sender, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var (engine, limit) = (Runtime.Engine, LimitOf(request));
-        var (began, sender) = (engine.Now, SenderTo(reference));
+        var began = engine.Now;
         return engine.Pacer.StartAsync(sender, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
             ? CallAsync<T>(reference, request, options).AsTask()
             : throw WaitingWork.Refusal(
@@ -113,7 +113,7 @@ internal sealed class RedirectedCalls(
             }
 
             await Task.Delay(PauseAfter(followed), engine.Clock, CancellationToken.None).ConfigureAwait(false);
-            if (!engine.Pacer.TryStart()) await engine.Pacer.StartAsync(reference.GrainId, static () => true).ConfigureAwait(false);
+            if (!engine.Pacer.TryStart()) await engine.Pacer.StartAsync(Pacer.Redirected, static () => true).ConfigureAwait(false);
             if (CallEffects.Current is { HasEnded: true }) WorkAge.NoteOutlived();
             try
             {

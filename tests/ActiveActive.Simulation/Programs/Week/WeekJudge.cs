@@ -54,7 +54,8 @@ public sealed class WeekJudge(JudgeOptions options, params IReadOnlyCollection<C
         Finding[] faults = [.. ours.Where(fault => WeekRun.IsDay(fault.Key) || !plain.ContainsKey(fault.Key))
             .OrderBy(fault => fault.Key).Select(fault => fault.Value)];
         _excused += ours.Count - faults.Length;
-        return faults is [] ? null : new(faults[0].Kind + (isTight ? ", with a tenth of the bounds" : ""), Describe(faults));
+        var pass = isTight ? ", with a tenth of the bounds" : affinity == "none" ? "" : $", with Strong:Affinity={affinity}";
+        return faults is [] ? null : new(faults[0].Kind + pass, Describe(faults));
     }
 
     private async Task<IReadOnlyDictionary<string, Finding>> RunAsync(IWeekVenue venue, Tree<Chore> week)
