@@ -76,6 +76,10 @@ internal sealed partial class GracefulStop(
         await WaitAsync(workers, Whole / 3, cancellationToken).ConfigureAwait(false);
         Unfinished?.Add("stateless workers that did not deactivate in time to flush", workers());
 
+        // A deploy stops this silo as soon as its successor is ready. Unknown here, that would have all its grains recalled.
+        if (handOvers.WouldRecallGuests && services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos().Length > 1)
+            await engine.Locator.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
         var unsaved = await handOvers.DeactivateAllAsync(Patience, cancellationToken).ConfigureAwait(false);
         Unfinished?.Add("grains that did not deactivate in time to save", unsaved);
 

@@ -28,6 +28,9 @@ internal sealed partial class GroupHandOvers(
     private int _underWay;
     private int _unsavedAtStop;
 
+    /// <summary>Whether it holds a group for which it knows no successor in this site.</summary>
+    public bool WouldRecallGuests => groups.Any(group => engine.FindHeld(group.Id) is not null && !KeepsGuests(group.Id, new(engine.Site)));
+
     /// <summary>Hands a group over, and completes once the hold has ended that way.</summary>
     /// <exception cref="ConflictException">The group stays.</exception>
     /// <exception cref="OutcomeUnknownException">It is not served here any more, and may not have arrived.</exception>
