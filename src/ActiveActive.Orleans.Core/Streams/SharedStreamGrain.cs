@@ -38,7 +38,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
 {
     public const string SubscribersName = "subscribers";
 
-    /// <summary>What was delivered in this time before a holder is lost is delivered again.</summary>
+    /// <summary>What was delivered in about this time before a holder is lost is delivered again.</summary>
     private static readonly TimeSpan SaveWithin = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan TidyEvery = TimeSpan.FromSeconds(20);
@@ -55,6 +55,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     private ITimer? _timer;
     private object? _classes;
     private bool _isSaveDue;
+    private long? _tidyAt;
 
     public SharedStreamGrain(
         StrongStateRuntime runtime, SharedStreams streams, OrleansStreams orleans, StreamAudience audience, StreamReports reports,
@@ -180,7 +181,11 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
         await Task.Yield(); // lets the calls that have arrived join
         (var waiting, _nextCommit) = (_nextCommit!.Value.Waiting, null);
         if (_classes != _stream.Audience.Classes) await FindImplicitAsync();
-        _stream.Reports.OnAccepted(_stream.Id, await _backlog.AppendAsync(waiting));
+        var accepted = await _backlog.AppendAsync(waiting);
+        _stream.Reports.OnAccepted(_stream.Id, accepted);
+
+        // That has saved how far the subscribers had come, so the next delivery may put off the write that would.
+        if (accepted > 0 && _tidyAt is { } at && _stream.Time.GetElapsedTime(at) < TidyEvery) _isSaveDue = false;
         foreach (var delivery in _deliveries.Values.ToArray()) delivery.Wake();
     }
 
@@ -245,6 +250,7 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
             if (_backlog.IsBusy) DelayDeactivation(2 * TidyEvery);
             await WriteAsync(() => _backlog.TidyAsync(_stream.Provider.Retention));
             if (_backlog.Log.Head.Start > before) SaveSoon();
+            else _tidyAt = _stream.Time.GetTimestamp();
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
