@@ -16,6 +16,10 @@ internal sealed class SharedTicks(TimeProvider time) : TimeProvider
     /// <summary>A timer whose first tick comes within one period. Any clock but the system's keeps its own phases.</summary>
     public static PeriodicTimer Every(TimeSpan period, TimeProvider clock) => new(period, clock == System ? OfProcess : clock);
 
+    /// <summary>The time until the first multiple of a period that is more than <paramref name="least"/> away.</summary>
+    public static TimeSpan UntilNext(TimeSpan period, TimeSpan now, TimeSpan least) =>
+        least + period - TimeSpan.FromTicks((now + least).Ticks % period.Ticks);
+
     /// <summary>Only for a <see cref="PeriodicTimer"/> whose period stays.</summary>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         new Ticker(this, time, period, () => callback(state));
@@ -46,7 +50,6 @@ internal sealed class SharedTicks(TimeProvider time) : TimeProvider
             tick();
         }
 
-        private void Set(TimeSpan least) =>
-            _timer.Change(least + _period - TimeSpan.FromTicks((_clock.Elapsed + least).Ticks % _period.Ticks), Timeout.InfiniteTimeSpan);
+        private void Set(TimeSpan least) => _timer.Change(UntilNext(_period, _clock.Elapsed, least), Timeout.InfiniteTimeSpan);
     }
 }

@@ -56,10 +56,10 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     /// </summary>
     private TimeSpan UntilNext()
     {
-        var period = runtime.Options.SweepPeriod.Ticks;
+        var period = runtime.Options.SweepPeriod;
         // A timer that has fired a little early must not sweep again at once.
-        var least = Math.Min(period / 2, 10 * TimeSpan.TicksPerMillisecond);
-        return TimeSpan.FromTicks(least + period - ((runtime.Time.GetElapsedTime(0).Ticks + least) % period));
+        var least = TimeSpan.FromMilliseconds(Math.Min(period.TotalMilliseconds / 2, 10));
+        return SharedTicks.UntilNext(period, runtime.Time.GetElapsedTime(0), least);
     }
 
     private async Task SweepAsync(Action<string> mark, CancellationToken cancellationToken)
