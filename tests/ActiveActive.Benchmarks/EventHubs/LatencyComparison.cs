@@ -9,6 +9,9 @@ internal sealed class LatencyComparison(string name, int perSecond)
 {
     private readonly List<(double[] Baseline, double[] Again, double[] Variant)> _slices = [];
 
+    /// <summary>The baseline's median over itself, in each round.</summary>
+    public IReadOnlyList<double> Control => _slices.ConvertAll(s => At(s.Again, 0.5) / At(s.Baseline, 0.5));
+
     /// <summary>Adds one round: the baseline twice and the variant once, each sorted.</summary>
     public void Add(double[] baseline, double[] again, double[] variant) => _slices.Add((baseline, again, variant));
 

@@ -30,11 +30,11 @@ internal static class RedisHubBenchmark
 
         var rate = options.Rate ?? (int)(throughput.BaselinePerSecond * Math.Min(1, throughput.Throughput.Mean) / 2);
         var lag = new LatencyComparison($"replication lag, {name}", rate);
-        for (var round = 0; round < options.Pairs; round++)
+        for (var round = 0; Turns.GoOn(round, options.Pairs, lag.Control); round++)
         {
             var (before, between, after) = (await LagAsync(broker), await LagAsync(redis), await LagAsync(broker));
             lag.Add(before, after, between);
-            progress($"latency round {round + 1} of {options.Pairs}");
+            progress($"latency round {round + 1} of at least {options.Pairs}");
         }
 
         Console.WriteLine(lag.Table());

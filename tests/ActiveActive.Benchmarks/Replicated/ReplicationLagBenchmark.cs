@@ -48,7 +48,7 @@ internal static class ReplicationLagBenchmark
         var rate = options.Rate ?? (int)(throughput[0].BaselinePerSecond * Math.Min(1, throughput[0].Throughput.Mean) / 2);
         var latency = new LatencyComparison("B8 replication lag / raw produce to consume", rate);
         var beside = new LatencyComparison("replication lag / the same hop between two plain Redis writes", rate);
-        for (var round = 0; round < options.Pairs; round++)
+        for (var round = 0; Method.Turns.GoOn(round, options.Pairs, beside.Control); round++)
         {
             // The order is mirrored from round to round, as that of the slices is.
             var written = round % 2 == 0 ? null : await OpenLoop.RunAsync(rate, options.Slice, Bytes, Write);
@@ -57,7 +57,7 @@ internal static class ReplicationLagBenchmark
             latency.Add(first, await OpenLoop.RunAsync(rate, options.Slice, Bytes, SendRaw), written);
             beside.Add(await OpenLoop.RunAsync(rate, options.Slice, Bytes, durable.SendAsync),
                 await OpenLoop.RunAsync(rate, options.Slice, Bytes, durable.SendAsync), written);
-            progress($"latency round {round + 1} of {options.Pairs}");
+            progress($"latency round {round + 1} of at least {options.Pairs}");
         }
 
         var table = latency.Table() + beside.Table();

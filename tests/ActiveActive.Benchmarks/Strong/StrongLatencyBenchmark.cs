@@ -42,7 +42,7 @@ internal static class StrongLatencyBenchmark
         sites.A.SetRoundTrip(roundTrip);
         var (injected, ratios, control, plain, beyond, tails) =
             (new List<double>(), new List<double>(), new List<double>(), new List<double>(), new List<double>(), new List<double>());
-        for (var round = 0; round < options.Pairs; round++)
+        for (var round = 0; Turns.GoOn(round, options.Pairs, control); round++)
         {
             // In every round, because what a delay comes to depends on what else the machine does. The order is mirrored from round to
             // round.
@@ -56,7 +56,7 @@ internal static class StrongLatencyBenchmark
             ratios.Add(plain[^1] / Math.Max(0.001, beyond[^1]));
             control.Add(At(again, 0.5) / At(first, 0.5));
             tails.Add(At(written, 0.99) - injected[^1]);
-            progress($"B3 {roundTrip.TotalMilliseconds:0} ms, round {round + 1} of {options.Pairs}");
+            progress($"B3 {roundTrip.TotalMilliseconds:0} ms, round {round + 1} of at least {options.Pairs}");
         }
 
         var name = $"{roundTrip.TotalMilliseconds:0} ms";
