@@ -10,15 +10,16 @@ public sealed class TestHostTests
     public async Task Start_OneSiteIsLate_EndsOnlyWhenBothCanUseTheOutbox()
     {
         var firstRuns = new TaskCompletionSource();
-        await using var sites = await TwoSites.StartAsync(silo => silo.AddStartupTask(
-            async (services, _) =>
-            {
-                if (services.GetRequiredService<ISiteIdentity>().Site.Value == "b") await firstRuns.Task;
-                else services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(firstRuns.SetResult);
-            },
-            ServiceLifecycleStage.First));
+        await using var sites = await TwoSites.StartAsync(
+            silo => silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(own => new FirstStage(() => DelaySecondAsync(own))));
 
         Assert.All([sites.A, sites.B], site => Assert.True(site.Services.GetRequiredService<IOutbox>().IsAvailable));
+
+        async Task DelaySecondAsync(IServiceProvider services)
+        {
+            if (services.GetRequiredService<ISiteIdentity>().Site.Value == "b") await firstRuns.Task;
+            else services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(firstRuns.SetResult);
+        }
     }
 
     [Fact]
