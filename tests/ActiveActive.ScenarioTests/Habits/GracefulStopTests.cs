@@ -43,6 +43,26 @@ public sealed class GracefulStopTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task Worker_TimeRunsOutDuringItsFlushOrBefore_IsCounted(bool isLastSilo)
+    {
+        using var log = new TestLog();
+        using var time = new CancellationTokenSource();
+        await using var sites = await ScriptedSites.StartSharedAsync(
+            silo => silo.AddMemoryGrainStorage(Paged.Provider).Services.AddSingleton(log.Of("silo")));
+        if (isLastSilo) await sites.A.StopAsync();
+        await sites.B.Grains.Script<PageWorker>("x")
+            .ReadAsync(g => g.OnDeactivate = () => Task.WhenAll(time.CancelAsync(), new Signal().Task));
+
+        // The last silo flushes only once the host's other services have stopped.
+        sites.B.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(time.Cancel);
+        await sites.B.StopAsync(time.Token);
+
+        Assert.Contains("did not deactivate in time to flush: 1", log.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task City_StopsInOrder_LeavesItsFarSiteCompleteOrSaysSo(bool isCutOff)
     {
         using var log = new TestLog();

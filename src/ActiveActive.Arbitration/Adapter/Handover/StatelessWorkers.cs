@@ -30,7 +30,8 @@ internal sealed class StatelessWorkers(SharedGrains grains) : IConfigureGrainTyp
         foreach (var worker in left) pacer.Post(Pacer.Deactivations, () => worker.Scheduler.QueueAction(() => Deactivate(worker, late)));
         return () =>
         {
-            left.RemoveAll(worker => !_active.ContainsKey(worker));
+            // Once it is late, Orleans also ends those that have not flushed.
+            left.RemoveAll(worker => !_active.ContainsKey(worker) && !late.IsCancellationRequested);
             return left.Count;
         };
     }

@@ -25,6 +25,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     private readonly SiteAdmission _admission;
     private readonly CancellationTokenSource _stopping = new();
     private Task? _loops;
+    private bool _isGraceful;
 
     public StrongStateRuntime(
         IServiceProvider services,
@@ -136,6 +137,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public async Task LeaveEarlyAsync(CancellationToken cancellationToken)
     {
         if (_loops is null || cancellationToken.IsCancellationRequested) return;
+        _isGraceful = true;
         // A silo that has just joined is not known until the arbiter is read.
         if (!HasOtherSilos()) await Engine.Locator.RefreshAsync().ConfigureAwait(false);
         if (HasOtherSilos()) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
@@ -228,7 +230,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     private async Task StopAsync(CancellationToken cancellationToken)
     {
         StoppingLocator.Install(_services);
-        if (!cancellationToken.IsCancellationRequested) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
+        // A stop whose time has run out by now still has to say what it leaves.
+        if (_isGraceful || !cancellationToken.IsCancellationRequested) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         if (_loops is not null) await _loops.ConfigureAwait(false);
         Engine.Stop();
