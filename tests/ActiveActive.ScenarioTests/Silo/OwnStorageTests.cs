@@ -22,7 +22,7 @@ public sealed class OwnStorageTests
     [InlineData("named after")]
     public async Task Provider_HoweverItIsRegistered_IsUsed(string how)
     {
-        var builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0"]);
+        var builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0", "--Silo:OperationsUrl=http://127.0.0.1:0"]);
         builder.Logging.ClearProviders();
         if (how == "named before") Add(builder.Services);
         if (how == "unnamed before") builder.Services.AddSingleton<IGrainStorage>(_theirs);

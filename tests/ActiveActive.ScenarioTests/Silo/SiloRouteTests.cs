@@ -11,7 +11,7 @@ public sealed class SiloRouteTests
     public async Task Route_WhoseLastTransactionIsRefused_SaysNotAppliedOnlyIfNothingElseWas()
     {
         var url = $"http://127.0.0.1:{FreePorts.Take()}";
-        var builder = WebApplication.CreateSlimBuilder([$"--urls={url}"]);
+        var builder = WebApplication.CreateSlimBuilder([$"--urls={url}", "--Silo:OperationsUrl=http://127.0.0.1:0"]);
         builder.Logging.ClearProviders();
         builder.AddActiveActiveSilo(silo => silo.AddShopGrains());
         await using var app = builder.Build();
