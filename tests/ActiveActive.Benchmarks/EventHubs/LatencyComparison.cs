@@ -10,7 +10,7 @@ internal sealed class LatencyComparison(string name, int perSecond)
     private readonly List<(double[] Baseline, double[] Again, double[] Variant)> _slices = [];
 
     /// <summary>The baseline's median over itself, in each round.</summary>
-    public IReadOnlyList<double> Control => _slices.ConvertAll(s => At(s.Again, 0.5) / At(s.Baseline, 0.5));
+    public IReadOnlyList<double> Control => ControlAt(0.5);
 
     /// <summary>Adds one round: the baseline twice and the variant once, each sorted.</summary>
     public void Add(double[] baseline, double[] again, double[] variant) => _slices.Add((baseline, again, variant));
@@ -25,7 +25,7 @@ internal sealed class LatencyComparison(string name, int perSecond)
         {
             var ratio = Interval.Of(
                 _slices.ConvertAll(s => At(s.Variant, quantile) / Math.Sqrt(At(s.Baseline, quantile) * At(s.Again, quantile))));
-            var control = Interval.Of(_slices.ConvertAll(s => At(s.Again, quantile) / At(s.Baseline, quantile)));
+            var control = Interval.Of(ControlAt(quantile));
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"| {title} | {ratio} | {control} | {Median(s => At(s.Baseline, quantile)):0.00} | "
                 + $"{Median(s => At(s.Variant, quantile)):0.00} |");
@@ -50,13 +50,15 @@ internal sealed class LatencyComparison(string name, int perSecond)
             {
                 var ratios = _slices.ConvertAll(
                     s => Math.Sqrt(At(s.Baseline, mark.Quantile) * At(s.Again, mark.Quantile)) / At(s.Variant, mark.Quantile));
-                var control = _slices.ConvertAll(s => At(s.Again, mark.Quantile) / At(s.Baseline, mark.Quantile));
+                var control = ControlAt(mark.Quantile);
                 return new Comparison(
                     $"{name}, {mark.Title}", Interval.Of(ratios), null, Interval.Of(control), perSecond, null, null, null,
                     1 / mark.Pass, 1 / mark.WorldClass, ratios, control, []);
             }),
         ];
     }
+
+    private List<double> ControlAt(double quantile) => _slices.ConvertAll(s => At(s.Again, quantile) / At(s.Baseline, quantile));
 
     private static double At(double[] sorted, double quantile) => sorted[Math.Min(sorted.Length - 1, (int)(sorted.Length * quantile))];
 }
