@@ -10,9 +10,11 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.WorldTests.AppHosts;
 
 /// <summary>The app host of docs/reference/aspire.md: Aspire starts every process, and no container.</summary>
+[Collection(AloneTests.Name)]
 public sealed class AppHostTests : IDisposable
 {
     private readonly string _folder = TestFolder.CreateForWorld();
+    private readonly TestLog _log = new(most: 200);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -22,7 +24,8 @@ public sealed class AppHostTests : IDisposable
     {
         await using (var app = await StartAsync())
         {
-            Assert.Equal("1", await VoteAsync(app, "a", "ann"));
+            var first = await VoteAsync(app, "a", "ann");
+            Assert.True(first == "1", $"The first vote was answered '{first}'. The last lines:\n{_log}");
             await CountsAsync(app, "b", "bob", "2");
             await IsShownAsync(app, "ballots-b-1", "Orleans dashboard");
             await IsShownAsync(app, "ballots-gateway-a", "Console");
@@ -36,11 +39,10 @@ public sealed class AppHostTests : IDisposable
     private async Task<DistributedApplication> StartAsync()
     {
         using var patience = new CancellationTokenSource(LastResort.Limit);
-        var log = new TestLog(most: 200);
         var host = await DistributedApplicationTestingBuilder.CreateAsync<Projects.TutorialAppHost>(patience.Token);
         host.Configuration["Aspire:Store:Path"] = _folder;
         host.Configuration["ASPIRE_VERSION_CHECK_DISABLED"] = "true";
-        host.Services.AddLogging(logging => logging.ClearProviders().AddProvider(log));
+        host.Services.AddLogging(logging => logging.ClearProviders().AddProvider(_log));
         var app = await host.BuildAsync(patience.Token);
         try
         {
@@ -51,7 +53,7 @@ public sealed class AppHostTests : IDisposable
         catch (Exception error)
         {
             await app.DisposeAsync();
-            throw new InvalidOperationException($"It does not serve in both sites: {error.Message} The last lines:\n{log}", error);
+            throw new InvalidOperationException($"It does not serve in both sites: {error.Message} The last lines:\n{_log}", error);
         }
     }
 
