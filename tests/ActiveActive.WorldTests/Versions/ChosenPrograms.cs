@@ -45,10 +45,15 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
     public void SetForToday(string key, string value)
     {
         Copy(LauncherProcess.Built(application), _configured = Path.Combine(links, "today"));
-        var file = Path.Combine(_configured, "appsettings.json");
-        var settings = File.Exists(file) ? JsonNode.Parse(File.ReadAllText(file))! : new JsonObject();
-        settings[key] = value;
-        File.WriteAllText(file, settings.ToJsonString());
+        Set(_configured, key, value);
+    }
+
+    /// <summary>Gives the released application what a running silo has under <c>ActiveActive__</c>, where no release looks.</summary>
+    public void SetForReleasedAsIn(int pid)
+    {
+        foreach (var variable in File.ReadAllText($"/proc/{pid}/environ").Split('\0'))
+            if (variable.Split('=', 2) is [var name, var value] && name.Split("__") is ["ActiveActive", .. var key])
+                Set(Path.Combine(links, "released"), string.Join(':', key), value);
     }
 
     /// <summary>What is started from now on is of this version.</summary>
@@ -74,6 +79,14 @@ internal sealed class ChosenPrograms(string links, string application = "Silo")
         version == Version.Today ? name == "Silo" ? _configured ?? LauncherProcess.Built(application) : LauncherProcess.Built(name)
         : name == "Silo" && application != name ? Path.Combine(links, "released")
         : Path.Combine(_released, name, "release");
+
+    private static void Set(string folder, string key, string value)
+    {
+        var file = Path.Combine(folder, "appsettings.json");
+        var settings = File.Exists(file) ? JsonNode.Parse(File.ReadAllText(file))! : new JsonObject();
+        settings[key] = value;
+        File.WriteAllText(file, settings.ToJsonString());
+    }
 
     private static void Copy(string from, string to)
     {

@@ -140,18 +140,41 @@ public sealed class RollingUpdateTests : IDisposable
 
         foreach (var summary in await shopping) Judge(summary);
         await writers.RepeatAllAsync();
-        await StartOldSiloAsync(access, writers, Path.Combine(launcher.Data, "logs", "a-1.log"));
+        await StartUnfitSiloAsync(launcher, access, writers, Version.Released, "lacks its incarnation or its run");
     }
 
-    /// <summary>A rollback that comes too late stops at its first silo, and the others serve everything.</summary>
-    private async Task StartOldSiloAsync(WorldAccess access, Writers writers, string log)
+    /// <summary>S32: a silo that would look for states in other groups serves none, whichever version came first.</summary>
+    [Theory]
+    [InlineData(true, "the record of a group lacks a part")]
+    [InlineData(false, "Strong:Affinity is 'key', but this installation's grains are grouped by 'none'")]
+    public async Task AffinityRule_MeetsAReleaseThatHasNone_ShutsTheNewcomerOut(bool beginsWithRule, string refusal)
     {
-        _programs.Choose(Version.Released);
+        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
+        var (first, newcomer) = beginsWithRule ? (Version.Today, Version.Released) : (Version.Released, Version.Today);
+        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
+        await _programs.PrepareAsync("ef45450");
+        _programs.SetForToday("Strong:Affinity", "key");
+        _programs.Choose(first);
+        await using var launcher = LauncherProcess.Start(
+            Path.Combine(_folder, "world"),
+            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options, .. WorldFixture.Patience]);
+        using var access = await WorldAccess.OpenAsync(launcher);
+        var writers = new Writers(access);
+        await writers.WriteAsync("before", 10);
+        _programs.SetForReleasedAsIn((await FindAsync(access, "a-1")).Pid!.Value);
+
+        await StartUnfitSiloAsync(launcher, access, writers, newcomer, refusal);
+    }
+
+    /// <summary>A deploy that does not fit the data stops at its first silo, and the others serve everything.</summary>
+    private async Task StartUnfitSiloAsync(LauncherProcess launcher, WorldAccess access, Writers writers, Version version, string refusal)
+    {
+        var log = Path.Combine(launcher.Data, "logs", "a-1.log");
+        _programs.Choose(version);
         await StopAsync(access, "a-1");
-        await Until.TrueAsync(
-            "the old silo to fail", () => File.ReadAllText(log).Contains("lacks its incarnation or its run", StringComparison.Ordinal));
+        await Until.TrueAsync($"a-1 to say: {refusal}", () => File.ReadAllText(log).Contains(refusal, StringComparison.Ordinal));
         await writers.RepeatAllAsync();
-        await writers.WriteAsync("after-old", 21);
+        await writers.WriteAsync("after-unfit", 21);
         Assert.NotEqual(WorldStatus.Up, (await FindAsync(access, "a-1")).Status);
     }
 
