@@ -55,7 +55,7 @@ class Callers:
             answer = connection.getresponse()
             text = answer.read().decode()
             if answer.status != 200:
-                raise OSError(f"{method} {path} at {door}: {answer.status} {text[:300]}")
+                raise OSError(f"{method} {path} at {door}: {answer.status} {text[:2000]}")
             return text
         except http.client.HTTPException as error:
             raise OSError(f"{method} {path} at {door}: {error!r}") from error

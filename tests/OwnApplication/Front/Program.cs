@@ -3,6 +3,8 @@ using Orders;
 var builder = WebApplication.CreateBuilder(args);
 builder.UseOrleansClient(client => client.UseLocalhostClustering(serviceId: "orders-eu"));
 var app = builder.Build();
+// A failed call tells its caller why: an update removes the container that has the log.
+app.UseDeveloperExceptionPage();
 var grains = app.Services.GetRequiredService<IGrainFactory>();
 app.MapGet("/about", () => grains.GetGrain<IAbout>(0).Read());
 Map<IBasket>("baskets");
