@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using static ActiveActive.OrleansMembers;
@@ -12,6 +13,10 @@ internal static class ClientInternals
 
     public static Func<object, object> IdInDetails => field ??= Getter<object>(Details, "ClientId");
 
+    private static FieldInfo Id => field ??= Field(Details, "<ClientId>k__BackingField");
+
+    private static ConstructorInfo ClientId => field ??= Constructor(Id.FieldType, typeof(GrainId));
+
     private static Type Runtime => field ??= TypeOf("Core", "OutsideRuntimeClient");
 
     private static FieldInfo Observers => field ??= Field(Runtime, "localObjects");
@@ -25,11 +30,34 @@ internal static class ClientInternals
 
     private static Func<object, object?[]> Buckets => field ??= Getter<object?[]>(Runtime, "MessageCenter", "grainBuckets");
 
+    private static Func<object, IDictionary> OpenCalls => field ??= Getter<IDictionary>(Runtime, "callbacks");
+
+    private static Func<object, SiloAddress?> GatewayOfCall =>
+        field ??= Getter<SiloAddress?>(TypeOf("Core", "Runtime.CallbackData"), "Message", "TargetSilo");
+
+    private static MethodInfo Mask => field ??= Method(TypeOf("Core", "Messaging.GatewayManager"), "MarkAsUnavailableForSend", 1);
+
     /// <summary>The function by which a client finds a hash code's bucket.</summary>
     private static Func<int, uint, uint> Modulo => field ??= Array.Find(
             TypeOf("Core", "Messaging.ClientMessageCenter").GetMethods(BindingFlags.Static | BindingFlags.NonPublic),
             method => method.Name.Contains("GetHashCodeModulo", StringComparison.Ordinal))?.CreateDelegate<Func<int, uint, uint>>()
         ?? throw Changed("how a client chooses a connection");
+
+    /// <summary>Makes the <see cref="Details"/> of a client, with a chosen id.</summary>
+    public static object DetailsWith(GrainId id, IServiceProvider client)
+    {
+        var details = ActivatorUtilities.CreateInstance(client, Details);
+        Id.SetValue(details, ClientId.Invoke([id]));
+        return details;
+    }
+
+    /// <summary>What a client does when Orleans tells it that a silo is stopping.</summary>
+    public static void StopSending(IServiceProvider client, SiloAddress gateway) =>
+        Mask.Invoke(client.GetRequiredService(Mask.DeclaringType!), [gateway]);
+
+    /// <summary>How many unanswered calls were sent through a silo.</summary>
+    public static int CountCalls(IServiceProvider client, SiloAddress gateway) => OpenCalls(client.GetRequiredService(Runtime)).Values
+        .Cast<object>().Count(call => gateway.Endpoint.Equals(GatewayOfCall(call)?.Endpoint));
 
     /// <summary>A client's table of observers.</summary>
     public static object ObserversOf(IServiceProvider client) => Observers.GetValue(client.GetRequiredService(Runtime))!;

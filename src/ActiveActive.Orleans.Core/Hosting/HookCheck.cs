@@ -51,6 +51,8 @@ internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipa
     private async Task CheckAsync()
     {
         OrleansMembers.Verify(typeof(StreamInternals));
+        OrleansMembers.Verify(typeof(SiloInternals));
+        OrleansMembers.Verify(typeof(GatewayInternals));
         CheckSample();
         CheckCalls();
         if (services.GetService<StrongReminders>() is not null && services.GetService<IReminderRegistry>() is { } registry)

@@ -147,6 +147,7 @@ internal static class SiloSetup
         silo.AddStreamsInMemory(settings);
         Views.StateViews.AddTo(silo.Services);
         SiteCheckup.AddTo(silo);
+        ClientDrain.AddTo(silo);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HookCheck>();
         if (settings.Arbiter.Kind.Length > 0) PeerSubscribers.AddTo(silo.Services);
         if (settings.Arbiter.Kind.Length > 0) SharingAgreement.AddTo(silo.Services);

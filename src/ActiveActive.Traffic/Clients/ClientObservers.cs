@@ -38,6 +38,7 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     {
         services.Replace(ServiceDescriptor.Singleton(Identity.GetType(), Identity));
         services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter>(this));
+        services.AddSingleton<OpenCalls>();
         Intercept<IClusterClient>(services);
         Intercept<IGrainFactory>(services);
     }
@@ -47,6 +48,8 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     {
         _ = client.GetRequiredService<IClusterClient>(); // which makes the table
         var table = ClientInternals.ObserversOf(client);
+        var id = GrainId.Parse($"{ClientInternals.IdInDetails(Identity)}");
+        ClientInternals.Register(table, ClientIds.OpenCallsOf(id), client.GetRequiredService<OpenCalls>());
         lock (_lock)
         {
             _tables[site] = table;
@@ -94,6 +97,13 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     /// <summary>An observer takes one call at a time, which each client ensures only for its own cluster's.</summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {
+        if (context.Grain is OpenCalls)
+        {
+            // Past the application's filters (S31).
+            context.Response = await context.Request.Invoke().ConfigureAwait(false);
+            return;
+        }
+
         HiddenContext.Hide();
         var turn = context.Request is IRequest request && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
             ? _observers.GetValueOrDefault(context.TargetId)?.Turn : null;

@@ -174,6 +174,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                     _state.Observe(_index, static machine => machine.Disconnected());
             });
             _registration.Configure(client);
+            client.Services.PostConfigure<ClientConnectionOptions>(o => o.ConfigureConnection(last => last.Use(gateways.WatchWrites)));
             ClusterFilters.Restrict(client.Services);
             _observers.Streams.AddTo(client.Services, this);
             client.AddOutgoingGrainCallFilter(_silos);
@@ -275,6 +276,7 @@ internal sealed class GatewayConnections
 
     // The upper half counts opens and the lower half closes, so one read gets both atomically.
     private long _counts;
+    private int _torn;
 
     /// <summary>The current connection count.</summary>
     public int Connected => Read().Connected;
@@ -286,15 +288,22 @@ internal sealed class GatewayConnections
         else Interlocked.Add(ref _counts, before - now);
     }
 
+    /// <summary>Connection middleware. It must be the last.</summary>
+    public ConnectionDelegate WatchWrites(ConnectionDelegate next) => connection =>
+    {
+        connection.Transport = new WatchedTransport(connection.Transport, () => Interlocked.Increment(ref _torn));
+        return next(connection);
+    };
+
     /// <summary>The counts at this moment.</summary>
     public Mark Read()
     {
         var counts = Volatile.Read(ref _counts);
-        return new Mark((int)(counts >> 32), (int)counts);
+        return new Mark((int)(counts >> 32), (int)counts, Volatile.Read(ref _torn));
     }
 
-    /// <summary>How many connections have been opened and closed up to a moment.</summary>
-    public readonly record struct Mark(int Opened, int Closed)
+    /// <summary>How many connections have been opened, closed, and closed in the middle of a write, up to a moment.</summary>
+    public readonly record struct Mark(int Opened, int Closed, int Torn = 0)
     {
         /// <summary>The connection count then.</summary>
         public int Connected => Opened - Closed;
@@ -302,8 +311,11 @@ internal sealed class GatewayConnections
         /// <summary>True when there was no connection at any time from this moment to a later one: nothing can have been sent.</summary>
         public bool NoneUntil(Mark later) => Connected == 0 && later.Opened == Opened;
 
-        /// <summary>True when no connection closed between this moment and a later one: nothing can have been sent twice.</summary>
+        /// <summary>True when no connection closed between this moment and a later one.</summary>
         public bool NoneClosedUntil(Mark later) => later.Closed == Closed;
+
+        /// <summary>True when no write was torn between this moment and a later one: nothing can have been sent twice.</summary>
+        public bool NoneTornUntil(Mark later) => later.Torn == Torn;
     }
 }
 

@@ -196,6 +196,8 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         var builder = ClientHosts.CreateBuilder(loggers);
         // The home cluster's configuration brings the application's serializers and filters; its clustering is never used.
         builder.UseOrleansClient(client => home.Configure(client));
+        builder.Services.Replace(
+            ServiceDescriptor.Singleton(ClientInternals.Details, client => ClientInternals.DetailsWith(ClientIds.New(), client)));
         builder.Services.AddSingleton<RoutingRuntime>();
         builder.Services.AddSingleton<IGrainReferenceRuntime>(services =>
             FilteredCalls.Around(services.GetRequiredService<RoutingRuntime>(), services));

@@ -24,11 +24,11 @@ internal static class CallFailures
     public static CallFailure Classify(
         Exception exception, GatewayConnections.Mark before, GatewayConnections.Mark after, bool isBound = false)
     {
-        var mayBeCopy = !before.NoneUntil(after) && !before.NoneClosedUntil(after);
+        var mayBeCopy = !before.NoneTornUntil(after);
         switch (exception)
         {
-            // The application reports the outcome only of the copy it rejected: if a connection closed meanwhile, the client may have sent
-            // another copy before that one.
+            // The application reports the outcome only of the copy it rejected: if a write was torn meanwhile, the client may have sent
+            // another copy before that one. A connection that merely closed is no reason for doubt: every stopping silo closes one (S12).
             case SiteUnavailableException or OwnerUnreachableException or ArbiterUnreachableException or NotOwnerException:
                 if (mayBeCopy) return CallFailure.UnknownToGrain;
                 return exception is NotOwnerException ? CallFailure.Redirected : CallFailure.NotApplied;

@@ -61,7 +61,9 @@ public sealed class CallFailuresTests
     {
         Assert.Equal(CallFailure.NotApplied, CallFailures.Classify(new SiteUnavailableException("store away"), Three, Three));
         Assert.Equal(CallFailure.UnknownToGrain,
-            CallFailures.Classify(new SiteUnavailableException("store away"), Three, new Mark(Three.Opened, Three.Closed + 1)));
+            CallFailures.Classify(new SiteUnavailableException("store away"), Three, Three with { Closed = 1, Torn = 1 }));
+        Assert.Equal(CallFailure.Redirected,
+            CallFailures.Classify(new NotOwnerException(new(0), SiteId.Parse("a"), "a-2", 2), Three, Three with { Closed = 1 }));
         Assert.Equal(CallFailure.Application, CallFailures.Classify(new ConflictException("no stock"), Three, Three));
         Assert.Equal(CallFailure.Application, CallFailures.Classify(new OutcomeUnknownException("lost"), Three, Three));
     }

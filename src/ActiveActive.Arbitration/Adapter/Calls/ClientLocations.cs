@@ -21,16 +21,17 @@ internal sealed class ClientLocations
 
     /// <summary>Whether this silo knows the client to be here, and no earlier call to it is waiting.</summary>
     public bool IsKnownHere(GrainId observer) =>
-        ClientOf(observer) is var client && _tryLookup(client, out _) && (!_searches.TryGetValue(client, out var last) || last.IsCompleted);
+        ClientIds.Of(observer) is var client && _tryLookup(client, out _)
+        && (!_searches.TryGetValue(client, out var last) || last.IsCompleted);
 
     /// <summary>Asks the other silos, if this one does not know the client.</summary>
-    public async Task<bool> IsHereAsync(GrainId observer) => (await _lookup(ClientOf(observer)).ConfigureAwait(false)).Count > 0;
+    public async Task<bool> IsHereAsync(GrainId observer) => (await _lookup(ClientIds.Of(observer)).ConfigureAwait(false)).Count > 0;
 
     /// <summary>Starts a call once it is known whether the client is here. Calls to one client start in their order.</summary>
     public async Task<T> CallAsync<T>(GrainId observer, Func<bool, Task<T>> start)
     {
         var sent = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var search = Enqueue(ClientOf(observer), sent.Task) ?? IsHereAsync(observer);
+        var search = Enqueue(ClientIds.Of(observer), sent.Task) ?? IsHereAsync(observer);
         await ((Task)search).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var isHere = search.IsCompletedSuccessfully && await search;
         Task<T> call;
@@ -49,12 +50,9 @@ internal sealed class ClientLocations
     /// <summary>Makes the next call search again.</summary>
     public void Forget(GrainId observer)
     {
-        var client = ClientOf(observer);
+        var client = ClientIds.Of(observer);
         if (_searches.TryGetValue(client, out var last) && last.IsCompleted) _searches.TryRemove(new(client, last));
     }
-
-    private static GrainId ClientOf(GrainId observer) => observer.Key.AsSpan().IndexOf((byte)'+') is >= 0 and var end
-        ? new(observer.Type, new IdSpan(observer.Key.AsSpan()[..end].ToArray())) : observer;
 
     /// <returns>What to wait for; null to search. A client that was found here is asked about again only if it has left.</returns>
     private Task<bool>? Enqueue(GrainId client, Task<bool> sent)

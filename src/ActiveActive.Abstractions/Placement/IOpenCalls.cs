@@ -1,0 +1,28 @@
+namespace ActiveActive;
+
+/// <summary>What a stopping silo asks the gateways and front ends that are connected to it.</summary>
+/// <remarks>Not an observer's interface, whose calls might be sent to the client's connection in another site.</remarks>
+[Alias("aa.IOpenCalls")]
+internal interface IOpenCalls : IGrainExtension
+{
+    /// <summary>Makes the client send its calls through other silos for now, and keep this connection for answers.</summary>
+    /// <param name="gateway">The silo's address for clients.</param>
+    /// <returns>How many unanswered calls were sent through the silo, wherever that has passed them on to.</returns>
+    [Alias("Drain")]
+    Task<int> DrainAsync(SiloAddress gateway);
+}
+
+/// <summary>A client's id says whether it has <see cref="IOpenCalls"/>. Asking any other client would put an error into its log.</summary>
+internal static class ClientIds
+{
+    private const string Prefix = "aa-";
+
+    public static GrainId New() => GrainId.Create(GrainTypePrefix.ClientGrainType, $"{Prefix}{Guid.NewGuid():N}");
+
+    public static GrainId Of(GrainId observer) => observer.Key.AsSpan().IndexOf((byte)'+') is >= 0 and var end
+        ? new(observer.Type, new IdSpan(observer.Key.AsSpan()[..end].ToArray())) : observer;
+
+    public static bool HasOpenCalls(GrainId client) => $"{client.Key}".StartsWith(Prefix, StringComparison.Ordinal);
+
+    public static GrainId OpenCallsOf(GrainId client) => GrainId.Create(client.Type, $"{client.Key}+open-calls");
+}
