@@ -6,11 +6,17 @@ namespace ActiveActive;
 internal interface IOpenCalls : IGrainExtension
 {
     /// <summary>Makes the client send its calls through other silos for now, and keep this connection for answers.</summary>
-    /// <param name="gateway">The silo's address for clients.</param>
-    /// <returns>How many unanswered calls were sent through the silo, wherever that has passed them on to.</returns>
+    /// <param name="silo">The one that stops.</param>
+    /// <param name="gateway">Its address for clients.</param>
+    /// <param name="active">The silos of the site that Orleans still takes for active. Some may be stopping too.</param>
     [Alias("Drain")]
-    Task<int> DrainAsync(SiloAddress gateway);
+    Task<OpenCallCount> DrainAsync(SiloAddress silo, SiloAddress gateway, SiloAddress[] active);
 }
+
+/// <param name="Calls">The unanswered calls that were sent through the silo, wherever it has passed them on to.</param>
+/// <param name="IsOfSite">Whether no silo stays, so that the client now calls other sites, and has counted all calls to this one.</param>
+[GenerateSerializer, Immutable, Alias("aa.OpenCallCount")]
+internal sealed record OpenCallCount([property: Id(0)] long Calls, [property: Id(1)] bool IsOfSite);
 
 /// <summary>A client's id says whether it has <see cref="IOpenCalls"/>. Asking any other client would put an error into its log.</summary>
 internal static class ClientIds

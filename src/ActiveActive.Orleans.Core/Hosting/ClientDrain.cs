@@ -19,16 +19,13 @@ internal sealed partial class ClientDrain(
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<GrainId, bool> _silent = new();
-    private volatile bool _isEnding;
 
     private ISiloStatusOracle Silos => field ??= services.GetRequiredService<ISiloStatusOracle>();
 
-    /// <summary>The last silo of a site passes nothing on, and its clients have nowhere else to call.</summary>
-    private bool HasOtherSilos => Silos.GetActiveSilos().Any(silo => !silo.Equals(Silos.SiloAddress));
-
     private TimeSpan Whole => host.Value.ShutdownTimeout is { Ticks: > 0 } limit ? limit : TimeSpan.MaxValue;
 
-    private IEnumerable<GrainId> Clients => HasOtherSilos
+    /// <summary>Those that can answer, which takes an active silo.</summary>
+    private IEnumerable<GrainId> Clients => Silos.GetActiveSilos().Length > 0
         ? GatewayInternals.ConnectedClients(services).Where(client => ClientIds.HasOpenCalls(client) && !_silent.ContainsKey(client))
         : [];
 
@@ -51,7 +48,14 @@ internal sealed partial class ClientDrain(
         if (cancellationToken.IsCancellationRequested) return;
         ConnectedClientLocator.Install(services);
         RemindAsync(cancellationToken).Ignore();
-        await TellAllAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(Clients.Select(AnnounceAsync)).ConfigureAwait(false);
+
+        async Task AnnounceAsync(GrainId client)
+        {
+            // With no silo to pass them on to, Orleans would reject the calls that have yet to begin.
+            if (await TellAsync(client, cancellationToken).ConfigureAwait(false) is { IsOfSite: true })
+                await OutlastCallsAsync(client, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private async Task RemindAsync(CancellationToken cancellationToken)
@@ -59,18 +63,15 @@ internal sealed partial class ClientDrain(
         while (true)
         {
             await Task.Delay(RemindEvery, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_isEnding || cancellationToken.IsCancellationRequested) return;
+            if (Silos.CurrentStatus != SiloStatus.Active || cancellationToken.IsCancellationRequested) return;
 
             // A client that is silent must not make the others forget.
-            TellAllAsync(cancellationToken).Ignore();
+            foreach (var client in Clients) TellAsync(client, cancellationToken).Ignore();
         }
     }
 
-    private Task EndAsync(CancellationToken cancellationToken)
-    {
-        _isEnding = true;
-        return Task.WhenAll(Clients.Select(client => OutlastCallsAsync(client, cancellationToken)));
-    }
+    private Task EndAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(Clients.Select(client => OutlastCallsAsync(client, cancellationToken)));
 
     private async Task OutlastCallsAsync(GrainId client, CancellationToken cancellationToken)
     {
@@ -80,17 +81,14 @@ internal sealed partial class ClientDrain(
         // A call that was waiting to be written during one look is counted in the next.
         for (var (quiet, isLogged) = (0, false); quiet < 2 && time.GetElapsedTime(began) < patience;)
         {
-            if (await TellAsync(client, cancellationToken).ConfigureAwait(false) is not { } calls) return;
+            if (await TellAsync(client, cancellationToken).ConfigureAwait(false) is not { Calls: var calls }) return;
             if (calls > 0 && !isLogged) LogWaiting(logger, patience, calls, client);
             (quiet, isLogged) = calls > 0 ? (0, true) : (quiet + 1, isLogged);
         }
     }
 
-    private Task<int?[]> TellAllAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(Clients.Select(client => TellAsync(client, cancellationToken)));
-
     /// <returns>Its open calls, after at least one <see cref="LookEvery"/>; null if it is not waited for.</returns>
-    private async Task<int?> TellAsync(GrainId client, CancellationToken cancellationToken)
+    private async Task<OpenCallCount?> TellAsync(GrainId client, CancellationToken cancellationToken)
     {
         if (!MayWait()) return null;
         var (silos, began) = (services.GetRequiredService<SiloServices<IClientDrainService>>(), time.GetTimestamp());
@@ -108,7 +106,7 @@ internal sealed partial class ClientDrain(
     }
 
     [LoggerMessage(1, LogLevel.Information, "the stop waits up to {Limit} for {Calls} calls that {Client} has sent through this silo")]
-    private static partial void LogWaiting(ILogger logger, TimeSpan limit, int calls, GrainId client);
+    private static partial void LogWaiting(ILogger logger, TimeSpan limit, long calls, GrainId client);
 
     [LoggerMessage(2, LogLevel.Warning, "the stop does not wait for the calls of {Client}: {Reason}")]
     private static partial void LogNotTold(ILogger logger, GrainId client, string reason);
@@ -119,13 +117,13 @@ internal sealed partial class ClientDrain(
 internal interface IClientDrainService : IGrainService
 {
     [Alias("Drain")]
-    Task<int> DrainAsync(GrainId client);
+    Task<OpenCallCount> DrainAsync(GrainId client);
 }
 
 internal sealed class ClientDrainService(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails details)
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails details, ISiloStatusOracle silos)
     : GrainService(id, silo, loggers), IClientDrainService
 {
-    public Task<int> DrainAsync(GrainId client) =>
-        grains.GetGrain<IOpenCalls>(ClientIds.OpenCallsOf(client)).DrainAsync(details.GatewayAddress);
+    public Task<OpenCallCount> DrainAsync(GrainId client) => grains.GetGrain<IOpenCalls>(ClientIds.OpenCallsOf(client))
+        .DrainAsync(details.SiloAddress, details.GatewayAddress, [.. silos.GetActiveSilos()]);
 }

@@ -171,7 +171,7 @@ internal sealed class CallRouter(
     private Attempt Begin(RouteCandidate candidate, InvokeMethodOptions methodOptions)
     {
         var cluster = _clusters[candidate.Index];
-        var connected = cluster.Current;
+        var connected = cluster.StoppingSilos.AreAll ? null : cluster.Current;
         // Orleans silently drops a one-way message when it has no connection.
         if (connected is null || ((methodOptions & InvokeMethodOptions.OneWay) != 0 && connected.Gateways.Connected == 0))
             return new Attempt(candidate, null, default, IsRefused: false);

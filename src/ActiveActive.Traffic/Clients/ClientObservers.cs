@@ -38,7 +38,6 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     {
         services.Replace(ServiceDescriptor.Singleton(Identity.GetType(), Identity));
         services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter>(this));
-        services.AddSingleton<OpenCalls>();
         Intercept<IClusterClient>(services);
         Intercept<IGrainFactory>(services);
     }

@@ -52,6 +52,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         _silence = new Silence(options.Health.ProbePeriod, time);
         _silos = new SiloRouter(registration.Site, options, time, _logger);
         InFlight = new InFlightLimit(options.MaxInFlightPerSite);
+        StoppingSilos = new(3 * options.GatewayRefreshPeriod, time);
         Tag = new("activeactive.site", registration.Site.Value);
     }
 
@@ -65,6 +66,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
 
     /// <summary>Calls in flight.</summary>
     public InFlightLimit InFlight { get; }
+
+    public StoppingSilos StoppingSilos { get; }
 
     public KeyValuePair<string, object?> Tag { get; }
 
@@ -170,6 +173,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             client.AddGatewayCountChangedHandler((_, change) =>
             {
                 gateways.Changed(change.NumberOfConnectedGateways, change.PreviousNumberOfConnectedGateways);
+                if (gateways.Connected == 0) StoppingSilos.OnGone();
                 if (gateways.Connected == 0 && !_stop.IsCancellationRequested)
                     _state.Observe(_index, static machine => machine.Disconnected());
             });
@@ -179,6 +183,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             _observers.Streams.AddTo(client.Services, this);
             client.AddOutgoingGrainCallFilter(_silos);
         });
+        builder.Services.AddSingleton(client => new OpenCalls(client, StoppingSilos, InFlight));
         _observers.AddTo(builder.Services);
         return builder.Build();
     }

@@ -21,9 +21,13 @@ public sealed class ClosingConnectionTests : IAsyncLifetime
     private readonly ConcurrentQueue<string> _filtered = new();
     private TwoSites _sites = null!;
     private IHost? _frontEnd;
+    private TimeSpan _refresh = TimeSpan.FromSeconds(0.5);
+    private int _visitors;
     private int _closed;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private bool IsStopWaiting => _log.Lines.Any(line => line.Contains("the stop waits", StringComparison.Ordinal));
 
     public async ValueTask InitializeAsync()
     {
@@ -84,6 +88,24 @@ public sealed class ClosingConnectionTests : IAsyncLifetime
         await ExpectAnswerAsync(call, stop);
     }
 
+    [Fact]
+    public async Task Calls_WhileAllSilosOfASiteStop_EndThereOrGoToTheOtherSite()
+    {
+        _refresh = LastResort.Limit;
+        var visitor = await ConnectAsync(0, 1);
+        await WhenConnectedAsync(0);
+        await WhenConnectedAsync(1);
+        var call = visitor.PassAsync("");
+        await _turnstile.Reached.Task.WaitAsync(LastResort.Limit, Token);
+        Assert.Equal(_sites.A.Id, await visitor.ArriveAsync());
+
+        var stop = Task.WhenAll(_sites.A.StopSiloAsync(0, Token), _sites.A.StopSiloAsync(1, Token));
+        await Until.TrueAsync("the last silo to wait", () => IsStopWaiting);
+
+        Assert.Equal(_sites.B.Id, await visitor.ArriveAsync());
+        await ExpectAnswerAsync(call, stop);
+    }
+
     /// <summary>During a deploy, groups move to the last silo that was replaced while the next one stops.</summary>
     [Fact]
     public async Task Call_RefusedWhileAnotherSiloStops_IsSentAgain()
@@ -92,12 +114,7 @@ public sealed class ClosingConnectionTests : IAsyncLifetime
         var call = (await ConnectAsync(1)).PassAsync("");
         await _turnstile.Reached.Task.WaitAsync(LastResort.Limit, Token);
         List(0, 1);
-        var others = 0;
-        await Until.AnswerAsync("the front end to connect to the other silo", async () =>
-        {
-            await _frontEnd!.Services.GetRequiredService<IGrainFactory>().GetGrain<IVisitor>(++others).ArriveAsync();
-            return GatewayInternals.ConnectedClients(_sites.A.ServicesOf(0)).Any(ClientIds.HasOpenCalls);
-        }, isSo => isSo);
+        await WhenConnectedAsync(0);
 
         _stop.GoesOn.SetResult();
         await _sites.A.StopSiloAsync(0, Token);
@@ -123,8 +140,7 @@ public sealed class ClosingConnectionTests : IAsyncLifetime
     private async Task ExpectAnswerAsync(Task call, Task stop)
     {
         _stop.GoesOn.SetResult();
-        await Until.TrueAsync(
-            "the silo to wait", () => stop.IsCompleted || _log.Lines.Any(line => line.Contains("stop waits", StringComparison.Ordinal)));
+        await Until.TrueAsync("the silo to wait", () => stop.IsCompleted || IsStopWaiting);
         _turnstile.Opened.SetResult();
 
         await Task.WhenAll(call, stop).WaitAsync(LastResort.Limit, Token);
@@ -132,17 +148,23 @@ public sealed class ClosingConnectionTests : IAsyncLifetime
         Assert.All(_filtered, method => Assert.Equal("StopSendingToGateway", method));
     }
 
+    private async Task WhenConnectedAsync(int silo) => await Until.AnswerAsync($"the front end to connect to silo {silo}", async () =>
+    {
+        await _frontEnd!.Services.GetRequiredService<IGrainFactory>().GetGrain<IVisitor>(++_visitors).ArriveAsync();
+        return GatewayInternals.ConnectedClients(_sites.A.ServicesOf(silo)).Any(ClientIds.HasOpenCalls);
+    }, isSo => isSo);
+
     private void List(params int[] silos) => _listed.Gateways =
         [.. silos.Select(silo => _sites.A.ServicesOf(silo).GetRequiredService<ILocalSiloDetails>().GatewayAddress.ToGatewayUri())];
 
-    private async Task<IVisitor> ConnectAsync(int silo)
+    private async Task<IVisitor> ConnectAsync(params int[] silos)
     {
-        List(silo);
+        List(silos);
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddCommandLine(
             ["--Gateway:Site=a", "--Clusters:a=", "--Clusters:b=", "--Gateway:BusyLimit=1", "--Gateway:ProbeTimeout=1m"]);
         builder.Services.AddActiveActiveClient(builder.Configuration, Configure).PostConfigure<MultiClusterClientOptions>(o =>
-            (o.AttemptTimeout, o.CallTimeout, o.GatewayRefreshPeriod) = (LastResort.Limit, LastResort.Limit, TimeSpan.FromSeconds(0.5)));
+            (o.AttemptTimeout, o.CallTimeout, o.GatewayRefreshPeriod) = (LastResort.Limit, LastResort.Limit, _refresh));
         await (_frontEnd = builder.Build()).StartAsync(Token);
         var client = _frontEnd.Services.GetRequiredService<IMultiClusterClient>();
         foreach (var site in new[] { _sites.A, _sites.B }) await client.WaitForSiteAsync(site.Id, LastResort.Limit, Token);
@@ -253,7 +275,7 @@ public sealed class ClosingConnectionTests : IAsyncLifetime
 
 public interface IVisitor : IGrainWithIntegerKey
 {
-    Task ArriveAsync();
+    Task<SiteId> ArriveAsync();
 
     Task PassAsync(string text);
 }
@@ -261,7 +283,7 @@ public interface IVisitor : IGrainWithIntegerKey
 [Reentrant, PreferLocalPlacement]
 public sealed class Visitor : Grain, IVisitor
 {
-    public Task ArriveAsync() => Task.CompletedTask;
+    public Task<SiteId> ArriveAsync() => Task.FromResult(ServiceProvider.GetRequiredService<ISiteIdentity>().Site);
 
     public Task PassAsync(string text) => ServiceProvider.GetRequiredService<Turnstile>().PassAsync();
 }
