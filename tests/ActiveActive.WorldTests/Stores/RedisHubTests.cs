@@ -223,7 +223,8 @@ public sealed class RedisHubTests : IAsyncLifetime
     public async Task Password_ThatIsWrong_IsNotShown()
     {
         await _server.ExecuteAsync("CONFIG", "SET", "requirepass", "closed"); // else a failed log-in leaves the default user
-        _options.ConnectionString = $"127.0.0.1:{_server.Port},user=silo,password=mistaken";
+        // Refused before it has begun to wait, the client library tells why only after this time, by default that of the whole request.
+        _options.ConnectionString = $"127.0.0.1:{_server.Port},user=silo,password=mistaken,connectTimeout=30000";
 
         var refusal = await Assert.ThrowsAsync<HubUnavailableException>(
             () => Open(_options).AskPartitionCountAsync(isPatient: false, Cancellation));
