@@ -22,7 +22,7 @@ internal static class ClusterHosting
         Action<SiteId, IClientBuilder>? connect, bool areTraced)
     {
         options.HomeSite = SiteId.Parse(gateway.Site);
-        options.AttemptTimeout = gateway.AttemptTimeout;
+        if (gateway.AttemptTimeout != options.AttemptTimeout) options.AttemptTimeout = gateway.AttemptTimeout;
         options.CallTimeout = gateway.CallTimeout;
         options.Retell = TransactionCalls.AsOrleans;
         options.OnRejected = TransactionCalls.CountAsAnswered;

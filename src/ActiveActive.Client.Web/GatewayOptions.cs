@@ -73,7 +73,7 @@ public sealed class GatewayOptions
 
     /// <summary>
     /// Timeout of one attempt of a grain call, after which its outcome is unknown; 100 ms to 5 min. Reads and idempotent calls are then
-    /// retried.
+    /// retried. With the default, writes and calls to strong state wait for a slow silo until <see cref="CallTimeout"/>.
     /// </summary>
     [Description("how long one attempt of a grain call may take before its outcome counts as unknown")]
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(3);
@@ -83,7 +83,7 @@ public sealed class GatewayOptions
     /// recovering from a lost silo takes, or recoverable calls fail.
     /// </summary>
     [Description("how long a grain call may take, including retries")]
-    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Probe timeout; 50 ms to 60 s. A few consecutive timeouts mark the site down. A lower value detects a frozen site sooner, but

@@ -286,6 +286,12 @@ public sealed class ScriptedStore : IAsyncDisposable, IStoreSession
             {
                 await _lookout.LookAsync(current, isAnother: false, cancellationToken).ConfigureAwait(false);
             }
+            catch (TimeoutException) when (_options.CallTimeout >= Stalls.Tolerance)
+            {
+                // A replica may have taken the silent server's place. The client library would keep the socket for four such timeouts.
+                current.Link.End();
+                throw;
+            }
             catch (Exception error) when (error is not (RedisException or TimeoutException) && !cancellationToken.IsCancellationRequested)
             {
                 throw StoreFailures.OfConnection(error);

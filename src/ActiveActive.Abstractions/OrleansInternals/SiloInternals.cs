@@ -13,6 +13,8 @@ internal static class SiloInternals
 {
     public delegate bool TryFindClient(GrainId client, out List<GrainAddress>? gateways);
 
+    public delegate Task<bool> VoteAgainst(SiloAddress silo, SiloAddress? witness, CancellationToken cancellationToken);
+
     /// <summary>The interface by which a caller cancels a call.</summary>
     public static Type CallCancellation => field ??= TypeOf("Core", "Runtime.IGrainCallCancellationExtension");
 
@@ -68,6 +70,19 @@ internal static class SiloInternals
 
     private static (MethodInfo Get, MethodInfo Set) Status =>
         (Method(TypeOf("Runtime", "Runtime.Silo"), "get_SystemStatus"), Method(TypeOf("Runtime", "Runtime.Silo"), "set_SystemStatus", 1));
+
+    private static MethodInfo SinceLastMessage =>
+        Method(TypeOf("Core", "Runtime.Messaging.ConnectionManager"), "GetElapsedSinceLastMessageReceived", 1);
+
+    private static MethodInfo Suspect => Method(TypeOf("Runtime", "Runtime.MembershipService.IMembershipManager"), "TrySuspectSilo", 3);
+
+    /// <summary>How long the open connections to another silo have been silent; null if none of them has ever had a message.</summary>
+    public static Func<SiloAddress, TimeSpan?> SilenceOfPeers(IServiceProvider silo) =>
+        SinceLastMessage.CreateDelegate<Func<SiloAddress, TimeSpan?>>(silo.GetRequiredService(SinceLastMessage.DeclaringType!));
+
+    /// <summary>Casts one vote against a silo, as missed probes do. The public <c>TryKill</c> would need no second one.</summary>
+    public static VoteAgainst VotesOf(IServiceProvider silo) =>
+        Suspect.CreateDelegate<VoteAgainst>(silo.GetRequiredService(Suspect.DeclaringType!));
 
     /// <summary>The version of the interface that its caller has.</summary>
     public static ushort VersionOf(IIncomingGrainCallContext call) =>

@@ -52,8 +52,8 @@ public sealed class SiloOptions
     /// Timeout of a grain call: 500 ms to 5 min. Keep it longer than detecting and recovering from a lost silo takes, or recoverable calls
     /// fail; and short enough to expose a stuck store.
     /// </summary>
-    [Description("timeout for a grain call; 30 s with Sharing:Default=Strong")]
-    public TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    [Description("timeout for a grain call")]
+    public TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Number of grain locations a silo caches to save lookups: 100 to 10 million. Orleans reserves memory for all of them at start.

@@ -136,10 +136,10 @@ public sealed record SiloSettings(
 
         memory?.FillIn(silo, store);
         silo.FillIn();
-        FillInTimeouts(configuration, sharing, silo, strong);
+        FillInTimeouts(configuration, sharing, silo, store, strong);
         var (site, address, url) = ValidateSilo(silo, problems);
         var needsDatabase = membership.ConnectionString.Length > 0 || (memory is null && !mayHaveMembers);
-        MembershipOptionsValidator.Validate(membership, silo.ResponseTimeout, needsDatabase, problems);
+        MembershipOptionsValidator.Validate(membership, needsDatabase, problems);
         StoreOptionsValidator.Validate(store, silo.ResponseTimeout, problems);
         ArbiterOptionsValidator.Validate(arbiter, problems);
         if (memory is not null) arbiter.Kind = ArbiterOptions.InMemory;
@@ -176,13 +176,17 @@ public sealed record SiloSettings(
         return settings with { Security = security };
     }
 
-    /// <summary>An unchanged application has calls as long as Orleans allows, and all of its grains may save at a stop.</summary>
-    private static void FillInTimeouts(SettingsView configuration, SharingOptions sharing, SiloOptions silo, StrongSection strong)
+    /// <summary>Fits unset timeouts to the others. All grains of an unchanged application may save at a stop.</summary>
+    private static void FillInTimeouts(
+        SettingsView configuration, SharingOptions sharing, SiloOptions silo, StoreOptions store, StrongSection strong)
     {
+        if (IsUnset("Store:CommandTimeout"))
+            store.CommandTimeout =
+                TimeSpan.FromSeconds(Math.Clamp(silo.ResponseTimeout.TotalSeconds / 2, 2, Stalls.Tolerance.TotalSeconds));
+
         // Only part of the host's shutdown timeout: connections and the site link need time too.
         if (!IsUnset("Silo:ShutdownTimeout")) strong.HandOverTimeout = silo.ShutdownTimeout / 2;
         if (sharing.Default != SharingMode.Strong) return;
-        if (IsUnset("Silo:ResponseTimeout")) silo.ResponseTimeout = TimeSpan.FromSeconds(30);
         if (IsUnset("Silo:ShutdownTimeout")) silo.ShutdownTimeout = TimeSpan.FromMinutes(2);
 
         // The group's other callers wait meanwhile.

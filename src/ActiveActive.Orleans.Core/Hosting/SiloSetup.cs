@@ -35,6 +35,7 @@ internal static class SiloSetup
         services.AddArbiter(settings.Arbiter, settings.Memory, settings.FarSite);
         QuietLogs.AddTo(services);
         VisibleLogs.AddTo(services);
+        services.AddHostedService<StarvationGuard>();
         services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
         var pages = ServiceDescriptor.Singleton<IStartupFilter>(provider => new SiloPages(
             settings, key, provider.GetServices<OperatorsPage>(), provider.GetRequiredService<StartingProbes>()));

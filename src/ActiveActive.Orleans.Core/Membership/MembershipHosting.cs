@@ -1,5 +1,6 @@
 using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
@@ -16,23 +17,33 @@ internal static class MembershipHosting
         // Out-of-process clients need a table they can read. With neither, the application configures its own Orleans membership provider.
         if (options.ConnectionString.Length > 0) silo.UseDatabase(MembershipDialect.Create(options.Invariant, options.ConnectionString));
         else if (memory is not null) silo.Services.AddSingleton<IMembershipTable>(memory.Members);
-        silo.Configure<ClusterMembershipOptions>(o =>
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CrashDetector>().AddMembershipDefaults(options);
+        return silo;
+    }
+
+    /// <summary>The application's own <see cref="ClusterMembershipOptions"/> win over these, wherever it sets them.</summary>
+    public static void AddMembershipDefaults(this IServiceCollection services, MembershipOptions options)
+    {
+        var defaults = new ConfigureOptions<ClusterMembershipOptions>(o =>
         {
             o.ProbeTimeout = options.ProbeTimeout;
-            // The default is four times ProbeTimeout, and a vote is withheld if any message arrived within MaxProbeTimeout x
-            // NumMissedProbesLimit: a frozen silo would stay a member four times as long as configured.
-            o.MaxProbeTimeout = options.ProbeTimeout;
             o.NumMissedProbesLimit = options.MissedProbes;
             o.NumVotesForDeathDeclaration = options.Votes;
             o.TableRefreshTimeout = options.TableRefresh;
             o.IAmAliveTablePublishTimeout = options.Heartbeat;
-            o.EnableIndirectProbes = true;
             // By default Orleans keeps rows for an hour regardless of other settings, and rows beyond 25 for less.
             var kept = options.DefunctAfter < LeastDefunctAfter ? LeastDefunctAfter : options.DefunctAfter;
             o.DefunctSiloExpiration = o.DefunctSiloMinimumRetention = kept;
             o.DefunctSiloCleanupPeriod = kept;
         });
-        return silo;
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterMembershipOptions>>(defaults));
+
+        // Orleans withholds a vote if any message came within MaxProbeTimeout x NumMissedProbesLimit. By default that is a minute, in
+        // which every call that waits for a frozen silo's grains would time out.
+        services.PostConfigure<ClusterMembershipOptions>(o =>
+        {
+            if (o.ProbeTimeout == options.ProbeTimeout && !HasMaxProbeTimeout(o)) o.MaxProbeTimeout = o.ProbeTimeout;
+        });
     }
 
     /// <summary>Checks that a membership provider exists, once the application has configured the silo.</summary>
@@ -43,6 +54,16 @@ internal static class MembershipHosting
             throw new Operations.ConfigurationException("Membership:ConnectionString", "",
                 "no membership database is configured. Set one, or add your own clustering provider: AddActiveActiveSilo(silo => "
                 + "silo.Use...Clustering(...)).");
+    }
+
+    /// <summary>Until it is set, the maximum follows the probe timeout.</summary>
+    private static bool HasMaxProbeTimeout(ClusterMembershipOptions options)
+    {
+        var before = options.MaxProbeTimeout;
+        options.ProbeTimeout += TimeSpan.FromTicks(1);
+        var isSet = options.MaxProbeTimeout == before;
+        options.ProbeTimeout -= TimeSpan.FromTicks(1);
+        return isSet;
     }
 
     private static void UseDatabase(this ISiloBuilder silo, MembershipDialect dialect)

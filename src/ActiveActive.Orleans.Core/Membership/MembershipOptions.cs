@@ -7,9 +7,8 @@ namespace ActiveActive.Silo;
 /// Section <c>Membership</c>: where the silos of the site find each other, and how fast they notice that one is gone.
 /// </summary>
 /// <remarks>
-/// An unresponsive silo is declared dead after about <see cref="ProbeTimeout"/> × <see cref="MissedProbes"/> plus the time to vote. The
-/// default of 1 s × 2 evicts a frozen silo in 2 to 4 s, and caused no false evictions on two cores under four busy loops; half that value
-/// began to miss probes. Higher values are more stable on a busy machine or slow network, but callers wait longer.
+/// A silent silo is declared dead after about <see cref="ProbeTimeout"/> × <see cref="MissedProbes"/>, and one that refuses connections at
+/// once. The application's own <c>ClusterMembershipOptions</c> win over these.
 /// </remarks>
 public sealed class MembershipOptions
 {
@@ -23,11 +22,11 @@ public sealed class MembershipOptions
 
     /// <summary>Probe timeout; 100 ms to 1 min. Also the limit to which a probe can be extended.</summary>
     [Description("timeout for a liveness probe")]
-    public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(1);
+    public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Missed probes in a row after which a silo is suspected; 1 to 10.</summary>
     [Description("consecutive missed probes before a silo is suspected")]
-    public int MissedProbes { get; set; } = 2;
+    public int MissedProbes { get; set; } = 3;
 
     /// <summary>Votes needed to declare a silo dead; 1 to 10. Fewer suffice if the cluster has too few other silos.</summary>
     [Description("votes needed to declare a silo dead")]
@@ -57,12 +56,12 @@ public sealed class MembershipOptions
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromSeconds(30);
 }
 
-/// <summary>Validates section <c>Membership</c>, its values against each other, and against the response timeout.</summary>
+/// <summary>Validates section <c>Membership</c>, and its values against each other.</summary>
 internal static class MembershipOptionsValidator
 {
     private const int HeartbeatsBeforeDefunct = 10;
 
-    public static void Validate(MembershipOptions options, TimeSpan responseTimeout, bool needsDatabase, ConfigurationProblems problems)
+    public static void Validate(MembershipOptions options, bool needsDatabase, ConfigurationProblems problems)
     {
         if (needsDatabase) ValidateDatabase(options, problems);
         SiloSettings.ValidateDuration(
@@ -78,10 +77,6 @@ internal static class MembershipOptionsValidator
             options.DefunctAfter >= HeartbeatsBeforeDefunct * options.Heartbeat, "Membership:DefunctAfter", options.DefunctAfter,
             $"less than {HeartbeatsBeforeDefunct} × Membership:Heartbeat ({options.Heartbeat:c}); rows of live silos "
             + $"could be deleted. Raise it.");
-        var detection = options.ProbeTimeout * options.MissedProbes;
-        problems.Require(detection < responseTimeout, "Membership:ProbeTimeout", options.ProbeTimeout,
-            $"× Membership:MissedProbes ({options.MissedProbes}) is {detection:c}, not less than Silo:ResponseTimeout "
-            + $"({responseTimeout:c}): every call to a silo that died would time out before it is noticed. Lower one or raise the other.");
     }
 
     private static void ValidateDatabase(MembershipOptions options, ConfigurationProblems problems)

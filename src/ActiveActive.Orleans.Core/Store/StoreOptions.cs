@@ -23,7 +23,7 @@ public sealed class StoreOptions
     /// that a grain can still report that to its caller.
     /// </summary>
     [Description("command timeout, after which the outcome is unknown")]
-    public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(2);
+    public TimeSpan CommandTimeout { get; set; } = Stalls.Tolerance;
 
     /// <summary>
     /// Largest state of one grain in bytes, read or written; 1 KiB to 64 MiB. A state is rewritten as a whole with each change. The default

@@ -82,8 +82,8 @@ public sealed class SiteLinkOptions
     public TimeSpan KeepAliveInterval { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A connection is lost after this long with a ping unanswered and no other traffic received: longer than
-    /// <see cref="KeepAliveInterval"/>, at most 5 min, default 3 s. Shorter detects a silent peer sooner but may drop a slow one.
+    /// A connection is replaced after this long with a ping unanswered and no other traffic received: longer than
+    /// <see cref="KeepAliveInterval"/>, at most 5 min, default 3 s. Its calls in flight get 15 s more.
     /// </summary>
     public TimeSpan KeepAliveTimeout { get; set; } = TimeSpan.FromSeconds(3);
 

@@ -6,7 +6,7 @@ namespace ActiveActive.SiteLink;
 /// <summary>
 /// Keeps one session to one of a peer's endpoints, and replaces it if it is lost, gets a go-away, or uses old certificates.
 /// </summary>
-internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
+internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyncDisposable
 {
     private static readonly TimeSpan MaxDeadline = TimeSpan.FromMilliseconds(FrameWriter.MaxDeadlineMilliseconds);
     private readonly LinkContext _context;
@@ -22,6 +22,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
 
     private volatile ClientSession? _current;
     private TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _abandoned = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private string _lastError = "no endpoint has answered yet";
     private long _connections;
     private Task? _running;
@@ -132,6 +133,8 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         lock (_lock) return _connected.Task.WaitAsync(cancellationToken);
     }
 
+    public void Abandon() => Interlocked.Exchange(ref _abandoned, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
     public async ValueTask DisposeAsync()
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
@@ -213,7 +216,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         if (_context.Time.GetElapsedTime(connectedAt) >= _context.Options.KeepAliveTimeout) WithRotation(r => r.Stable());
         if (renew) return;
 
-        var reason = await session.Ended.ConfigureAwait(false);
+        var reason = await session.Unusable.ConfigureAwait(false);
         await PauseAsync(WithRotation(r => r.Failed(reason)), stopped).ConfigureAwait(false);
     }
 
@@ -247,8 +250,8 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         var tick = timer.WaitForNextTickAsync(stopped).AsTask();
         while (true)
         {
-            var first = await Task.WhenAny(session.Ended, session.GoAway, tick).ConfigureAwait(false);
-            if (first == session.Ended) return false;
+            var first = await Task.WhenAny(session.Unusable, session.GoAway, tick).ConfigureAwait(false);
+            if (first == session.Unusable) return false;
             if (first == session.GoAway)
             {
                 LogGoAway(Site, session.Endpoint);
@@ -262,10 +265,11 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         }
     }
 
-    /// <summary>Takes a session out of use when it ends, even while its successor is still connecting.</summary>
+    /// <summary>Takes a session out of use when it ends or falls silent, even while its successor is still connecting.</summary>
     private async Task ReleaseAtEndAsync(ClientSession session)
     {
-        var reason = await session.Ended.ConfigureAwait(false);
+        var reason = await session.Unusable.ConfigureAwait(false);
+        var abandoned = Volatile.Read(ref _abandoned).Task;
         TakeOutOfUse(session);
         // Else it had been replaced.
         if (session.WasLost)
@@ -275,6 +279,10 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
             _context.Diagnostics.Raise(new SiteLinkEvent.Disconnected(Site, session.Endpoint, reason));
         }
 
+        // The calls in flight on a silent connection are still answered if its silo was only slow (S34).
+        Task over = Task.WhenAny(session.DrainAsync(reason, Stalls.Tolerance), abandoned);
+        await over.WaitAsync(_stopped.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        session.End(reason);
         await session.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -297,7 +305,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
         LogConnected(Site, session.Endpoint, session.RemoteName);
         _context.Diagnostics.Raise(new SiteLinkEvent.Connected(Site, session.Endpoint, session.RemoteName));
         Track(ReleaseAtEndAsync(session));
-        if (before is not null) Track(before.DrainAsync("replaced", _context.Options.DrainTimeout));
+        if (before is { Unusable.IsCompleted: false }) Track(before.DrainAsync("replaced", _context.Options.DrainTimeout));
     }
 
     /// <summary>Tracks work that shutdown must wait for.</summary>
@@ -356,29 +364,4 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IAsyncDisposable
 
     [LoggerMessage(4, LogLevel.Information, "site link to site {Peer}: {Endpoint} is about to stop, switching to another endpoint")]
     private partial void LogGoAway(SiteId peer, Uri endpoint);
-}
-
-/// <summary>Smooths round trips: mean ← 7/8 mean + 1/8 newest (RFC 6298, section 2). Safe for concurrent use.</summary>
-internal sealed class RoundTripEstimator
-{
-    private readonly Lock _lock = new();
-    private TimeSpan? _last;
-    private TimeSpan? _mean;
-
-    public (TimeSpan? Last, TimeSpan? Mean) Value
-    {
-        get
-        {
-            lock (_lock) return (_last, _mean);
-        }
-    }
-
-    public void Add(TimeSpan roundTrip)
-    {
-        lock (_lock)
-        {
-            _last = roundTrip;
-            _mean = _mean is { } mean ? mean + ((roundTrip - mean) / 8) : roundTrip;
-        }
-    }
 }

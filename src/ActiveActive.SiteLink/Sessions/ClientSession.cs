@@ -15,6 +15,7 @@ internal sealed class ClientSession : IAsyncDisposable
     private readonly GrpcChannel _channel;
     private readonly CancellationTokenSource _ended = new();
     private readonly TaskCompletionSource<string> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string> _unusable = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _firstPong = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _goAway = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -63,6 +64,9 @@ internal sealed class ClientSession : IAsyncDisposable
 
     /// <summary>Completes with the reason when the session is over.</summary>
     public Task<string> Ended => _end.Task;
+
+    /// <summary>Completes with the reason when it should get no new calls: it is over, or silent.</summary>
+    public Task<string> Unusable => _unusable.Task;
 
     /// <summary>Whether it ended while it was in use; set by its peer.</summary>
     public bool WasLost { get; set; }
@@ -186,6 +190,7 @@ internal sealed class ClientSession : IAsyncDisposable
     public void End(string reason)
     {
         if (!_end.TrySetResult(reason)) return;
+        _unusable.TrySetResult(reason);
         _queue.Close();
         _firstPong.TrySetException(new ConnectException(reason));
         _ended.Cancel();
@@ -357,7 +362,8 @@ internal sealed class ClientSession : IAsyncDisposable
         lock (_keepAliveLock) step = _keepAlive.Tick(Time.GetTimestamp(), Interlocked.Read(ref _received), out ping);
         if (step == KeepAlive.Step.Ping) _queue.TryEnqueue(new ControlFrame(FrameKind.Ping, ping));
         else if (step == KeepAlive.Step.Lost)
-            End($"no answer to a ping, and nothing else, within {_context.Options.KeepAliveTimeout.TotalSeconds:0.###} s");
+            _unusable.TrySetResult(
+                $"no answer to a ping, and nothing else, within {_context.Options.KeepAliveTimeout.TotalSeconds:0.###} s");
     }
 
     private void StreamEnded()

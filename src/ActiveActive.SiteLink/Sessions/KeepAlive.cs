@@ -12,6 +12,7 @@ internal sealed class KeepAlive(TimeSpan timeout, long frequency)
     private long _sentAt;
     private long _received;
     private long _heardAt;
+    private long _tickedAt;
     private bool _waiting;
 
     /// <summary>What to do now.</summary>
@@ -22,6 +23,10 @@ internal sealed class KeepAlive(TimeSpan timeout, long frequency)
     {
         ping = 0;
         if (received != _received) (_received, _heardAt) = (received, now);
+
+        // Answers may be waiting to be read after a stall of this process.
+        if (Elapsed(_tickedAt, now) >= timeout) _heardAt = now;
+        _tickedAt = now;
         if (_waiting) return Elapsed(Math.Max(_sentAt, _heardAt), now) >= timeout ? Step.Lost : Step.Wait;
         ping = ++_sequence;
         _sentAt = now;
@@ -48,7 +53,7 @@ internal sealed class KeepAlive(TimeSpan timeout, long frequency)
         /// <summary>Send a ping.</summary>
         Ping,
 
-        /// <summary>The peer is silent: drop the connection.</summary>
+        /// <summary>The peer is silent: replace the connection.</summary>
         Lost,
     }
 }

@@ -51,8 +51,8 @@ internal sealed class CallRouter(
             if (group != OwnerDirectory.NoGroup) AskForRedirects(reference, group, attempt);
             try
             {
-                var result = await attempt.Connected.Runtime.InvokeMethodAsync<T>(attempt.Target(reference, shape), request, methodOptions)
-                    .ConfigureAwait(false);
+                var result = await attempt.RuntimeFor(isWrite, group)
+                    .InvokeMethodAsync<T>(attempt.Target(reference, shape), request, methodOptions).ConfigureAwait(false);
                 Answered(reference, group, attempt, attempts: 1);
                 return result;
             }
@@ -111,7 +111,7 @@ internal sealed class CallRouter(
             if (group != OwnerDirectory.NoGroup) AskForRedirects(reference, group, attempt);
             try
             {
-                var answer = attempt.Connected.Runtime.InvokeMethodAsync<T>(
+                var answer = attempt.RuntimeFor(!readOnly, group).InvokeMethodAsync<T>(
                     attempt.Target(reference, _shapes.Of(request)), request, methodOptions);
                 var result = await WithinDeadline(answer, started).ConfigureAwait(false);
                 Answered(reference, group, attempt, call.Attempts + 1);
@@ -184,7 +184,7 @@ internal sealed class CallRouter(
     private ValueTask<T?> WithinDeadline<T>(ValueTask<T?> answer, long started)
     {
         var left = options.CallTimeout - time.GetElapsedTime(started);
-        if (left >= options.AttemptTimeout) return answer;
+        if (left >= options.LongestAttempt) return answer;
         var task = answer.AsTask();
         task.Ignore();
         return new ValueTask<T?>(task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time));
@@ -266,6 +266,10 @@ internal sealed class CallRouter(
     private readonly record struct Attempt(
         RouteCandidate Candidate, ConnectedCluster? Connected, GatewayConnections.Mark Before, bool IsRefused)
     {
+        /// <summary>Only a read that any site can answer gains by giving up on a slow silo.</summary>
+        public IGrainReferenceRuntime RuntimeFor(bool isWrite, int group) =>
+            isWrite || group != OwnerDirectory.NoGroup ? Connected!.PatientRuntime : Connected!.Runtime;
+
         /// <summary>
         /// The routed reference suffices: a client only reads its grain and interface. Only code that retains it needs the client's own
         /// reference.

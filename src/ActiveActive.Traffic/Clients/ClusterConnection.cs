@@ -115,7 +115,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         while (true)
         {
             var (gateways, timeout) = (new GatewayConnections(), _options.AttemptTimeout);
-            _host = Build(gateways, timeout);
+            var deadline = _options.WaitsForSlowSilos ? new AttemptDeadline(timeout, _time) : null;
+            _host = Build(gateways, deadline);
             try
             {
                 _observers.Attach(Site, _host.Services);
@@ -131,8 +132,13 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                 }
 
                 _silos.Attach(services);
-                _current = new ConnectedCluster(
-                    this, services.GetRequiredService<IClusterClient>(), OrleansRegistrations.CallsWith(services, _silos), gateways);
+                var calls = OrleansRegistrations.CallsWith(services, deadline is null ? [_silos] : [_silos, deadline]);
+                _current = new ConnectedCluster(this, services.GetRequiredService<IClusterClient>(), calls, gateways)
+                {
+                    PatientRuntime = deadline is null
+                        ? calls
+                        : OrleansRegistrations.CallsWith(services, _silos, new AttemptDeadline(timeout, _time, gateways)),
+                };
                 LogConnected(_logger, Site);
                 return;
             }
@@ -155,12 +161,12 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             ? limit
             : null;
 
-    private IHost Build(GatewayConnections gateways, TimeSpan timeout)
+    private IHost Build(GatewayConnections gateways, AttemptDeadline? deadline)
     {
         var builder = ClientHosts.CreateBuilder(_loggers);
         builder.UseOrleansClient(client =>
         {
-            client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = timeout);
+            client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = _options.LongestAttempt);
             client.Configure<GatewayOptions>(o => o.GatewayListRefreshPeriod = _options.GatewayRefreshPeriod);
             client.Configure<ClientConnectionOptions>(o => o.ConfigureConnection(connection => connection.Use(_connections.Watch)));
             client.UseConnectionRetryFilter(async (error, stop) =>
@@ -182,6 +188,7 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             ClusterFilters.Restrict(client.Services);
             _observers.Streams.AddTo(client.Services, this);
             client.AddOutgoingGrainCallFilter(_silos);
+            if (deadline is not null) client.AddOutgoingGrainCallFilter(deadline);
         });
         builder.Services.AddSingleton(client => new OpenCalls(client, StoppingSilos, InFlight));
         _observers.AddTo(builder.Services);
@@ -262,6 +269,9 @@ internal sealed class OpenConnections(TimeProvider time)
 internal sealed record ConnectedCluster(
     ClusterConnection Owner, IClusterClient Client, IGrainReferenceRuntime Runtime, GatewayConnections Gateways)
 {
+    /// <summary>For the calls that wait for a slow silo.</summary>
+    public required IGrainReferenceRuntime PatientRuntime { get; init; }
+
     public SiteRelease Release { get; } = new(Client.ServiceProvider.GetRequiredService<IClusterManifestProvider>());
 }
 

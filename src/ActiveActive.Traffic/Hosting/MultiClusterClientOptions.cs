@@ -26,16 +26,29 @@ public sealed class MultiClusterClientOptions
     /// Timeout of one attempt, after which its outcome is unknown. Default 3 s; 100 ms to 5 min. A method's own <c>[ResponseTimeout]</c>
     /// takes precedence.
     /// </summary>
-    /// <remarks>A lower value recovers reads from a frozen silo sooner, but it must exceed normal grain latency, or slow responses become
-    /// unknown outcomes. Orleans checks for timeouts once a second, so an attempt may take a second longer.</remarks>
-    public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(3);
+    /// <remarks>Unless it is set, a write or a call to strong state goes on until <see cref="CallTimeout"/> while its site keeps its
+    /// connections. Orleans checks for timeouts once a second, so an attempt may take a second longer.</remarks>
+    public TimeSpan AttemptTimeout
+    {
+        get;
+        set
+        {
+            field = value;
+            WaitsForSlowSilos = false;
+        }
+    } = TimeSpan.FromSeconds(3);
+
+    /// <summary>Whether <see cref="AttemptTimeout"/> has not been set.</summary>
+    internal bool WaitsForSlowSilos { get; private set; } = true;
+
+    internal TimeSpan LongestAttempt => WaitsForSlowSilos ? CallTimeout : AttemptTimeout;
 
     /// <summary>
-    /// Overall timeout of a call; it cuts the last attempt short. Default 10 s; at least <see cref="AttemptTimeout"/>, at most 10 min.
+    /// Overall timeout of a call; it cuts the last attempt short. Default 30 s; at least <see cref="AttemptTimeout"/>, at most 10 min.
     /// </summary>
-    /// <remarks>Must be one attempt longer than a cluster takes to evict a frozen silo (about 3 s at 1 s × 2), or idempotent calls give up
+    /// <remarks>Must be one attempt longer than a cluster takes to evict a frozen silo (about 18 s), or idempotent calls give up
     /// just before they would succeed.</remarks>
-    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Maximum attempts per call, including those that found no site to send to. Default 10; 1 to 100.</summary>
     /// <remarks>With backoff (25 ms, doubling up to 800 ms, after every site was tried) ten attempts at one site take about 3 s: longer

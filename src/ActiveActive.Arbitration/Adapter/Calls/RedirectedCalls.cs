@@ -67,6 +67,9 @@ internal sealed class RedirectedCalls(
         if ((options & InvokeMethodOptions.OneWay) == 0 && !WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false)
             WorkAge.NoteGrain();
         var arguments = Arguments(request);
+        if (Runtime.Engine.StalledPeers.HasStalls && (options & InvokeMethodOptions.OneWay) == 0)
+            await Runtime.Engine.StalledPeers.WhenResolved(Runtime.GroupOf(reference.GrainId))
+                .WaitAsync(LimitOf(request), Runtime.Engine.Clock, request.GetCancellationToken());
         try
         {
             if ((DirectCalls.MayTake(request) || Runtime.Stop.HasLeft)

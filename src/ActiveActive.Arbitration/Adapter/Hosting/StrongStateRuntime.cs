@@ -23,6 +23,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly SiteAdmission _admission;
+    private readonly ClusterEvidence _evidence;
     private readonly CancellationTokenSource _stopping = new();
     private Task? _loops;
     private bool _isGraceful;
@@ -53,7 +54,9 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         var stores = new GroupStores(store, site, link, options.Value.Timings.PeerSilence);
         var grains = new Lazy<IGrainFactory>(services.GetRequiredService<IGrainFactory>);
         var waiting = services.GetRequiredService<WaitingWork>();
-        Engine = new OwnershipEngine(options.Value, site, silo.Name, _arbiter, stores, time, metrics, diagnostics, grains, waiting, logger)
+        _evidence = new(services, stores, options.Value.Timings);
+        Engine = new OwnershipEngine(
+            options.Value, site, silo.Name, _arbiter, stores, _evidence, time, metrics, diagnostics, grains, waiting, logger)
         {
             ToHost = wanted => CarryOutAsync(wanted).Ignore(),
         };
@@ -220,6 +223,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
+        _evidence.OnJoined();
         _loops = Task.WhenAll(
             SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync),
             SuperviseAsync("the other sites' classes", () => _services.GetRequiredService<PeerClasses>().RunAsync(_stopping.Token)),

@@ -31,7 +31,8 @@ public sealed class LeaseTimings
     public TimeSpan ArbiterElection { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Maximum age of the last durable local store write for a renewal. Default 2 s: a silo whose store is stuck gives up.
+    /// Maximum age of the last durable local store write for a change of a group, and for a renewal while the store refuses. Default 2 s.
+    /// A store that is only silent gets 15 s before its silos give up.
     /// </summary>
     public TimeSpan StoreFreshness { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -61,6 +62,9 @@ public sealed class LeaseTimings
     /// nobody could take the group over.
     /// </summary>
     public TimeSpan ForgetSilosAfter { get; init; } = TimeSpan.FromHours(1);
+
+    /// <inheritdoc cref="Stalls.Tolerance"/>
+    internal TimeSpan StallTolerance { get; init; } = Stalls.Tolerance;
 
     /// <summary>In place of <see cref="PeerSilence"/> for a store that keeps answering other groups.</summary>
     internal TimeSpan BusyPatience => 5 * PeerSilence;

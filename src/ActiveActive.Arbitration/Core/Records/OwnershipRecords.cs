@@ -128,6 +128,18 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsLeaving { get; set; }
 
+    /// <summary>The silo's address in its Orleans cluster; null for older code, which is not waited for.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Address { get; set; }
+
+    /// <summary>Whether the silo is not ready yet, and so gets a group only if no other can take it.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsStarting { get; set; }
+
+    /// <summary>Whether its stores fail, so that the end of its renewals is no stall.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsGivingUp { get; set; }
+
     /// <summary>Whether the silo agrees to format 2 of strong state.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool TakesFormatTwo { get; set; }

@@ -128,7 +128,8 @@ public sealed partial class SiloOwnership
     private bool TryRebalance(GroupId group, SiteId to, MonotonicTime now)
     {
         if (TargetOf(group, to, now) is not { } target || now < _putOffUntil.GetValueOrDefault(group, now)) return false;
-        if (now - _view.Session(target.Site, target.Silo)!.FirstSeenAt < _timings.RebalanceAfter) return false;
+        if (SessionOf(target) is not { } session || !IsReady(session, now) || now - session.FirstSeenAt < _timings.RebalanceAfter)
+            return false;
         if (AsksToRebalance) _output.Add(new RebalanceGroup(group, to));
         else HandOver(group, target, now);
         return true;
@@ -136,7 +137,7 @@ public sealed partial class SiloOwnership
 
     private void Propose(MonotonicTime now)
     {
-        if (HasEnded || _outstanding is not null || now - _stores.WrittenAt > _timings.StoreFreshness) return;
+        if (HasEnded || _outstanding is not null || !_stores.AllowRenewal(now)) return;
         if (!_hasSession && !MayStart(now)) return;
         var plan = new OwnershipPlan(_nextAttempt + 1, now);
         var isDone = _hasSession
@@ -147,13 +148,17 @@ public sealed partial class SiloOwnership
             new SessionRecord(_self.Nonce, plan.Attempt, isDone)
             {
                 IsLeaving = _isLeaving && !isDone,
+                Address = Evidence?.Address,
+                IsStarting = Evidence is not null && !_isReady,
+                IsGivingUp = _stores.AreFailing(now),
                 TakesFormatTwo = TakesFormatTwo,
                 HasSubleases = HasSubleases,
                 HomeSite = HomeSite,
                 Stores = _stores.Working is not 1 and var stores ? stores : null,
                 Sites = _sites.Count > 2 || _view.Sites?.Known.All(_sites.Contains) == false ? _sites : null,
             });
-        if (_hasSession && !isDone)
+        // A silo whose own store is silent must not drop the others from a set.
+        if (_hasSession && !isDone && _stores.AreFresh(now))
         {
             CancelHopelessHandOvers(now);
             PlanHeldGroups(plan, now);
@@ -338,7 +343,7 @@ public sealed partial class SiloOwnership
         if (!MayTakeFrom(holder.Site)) return null;
         if (_view.Session(holder.Site, holder.Silo) is not { } session) return null;
         if (session.Record.Nonce != holder.Nonce || session.Record.IsTombstone) return new(session, false);
-        return session.IsExpired(now, _timings) ? new(session, true) : null;
+        return session.IsExpired(now, _timings) && !IsStalled(session, now) ? new(session, true) : null;
     }
 
     /// <summary>Operators may have reserved the right to declare a site lost.</summary>
@@ -353,8 +358,9 @@ public sealed partial class SiloOwnership
         var home = record.Holder?.Site ?? HomeSite ?? record.PreferredSite;
         var rivals = home == _self.Site ? [home] : record.InSync.Select(m => m.Site).Where(site => site != home);
         var rank = rivals.SelectMany(site => LiveSilos(site, record, now))
-            .OrderBy(silo => Weight(group, silo)).ThenBy(silo => silo, StringComparer.Ordinal)
-            .TakeWhile(silo => silo != _self.Silo).Count();
+            .OrderBy(s => s.Record.IsStarting && record.Holder is not null)
+            .ThenBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
+            .TakeWhile(s => s.Silo != _self.Silo).Count();
         // A group that was never held waits for its preferred site, which is also starting, perhaps a moment later.
         var isForeign = home != _self.Site && (record.Epoch == default || LiveSilos(home, record, now).Any());
         var isStarting = record.Epoch == default && _view.Sessions.All(s => s.Site != home || s.IsLive(now, _timings));
@@ -363,11 +369,12 @@ public sealed partial class SiloOwnership
 
     private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now, Predicate<string>? among = null) => _view.Sessions
         .Where(s => s.Site == site && s.Silo != _self.Silo && s.Stays(now, _timings) && s.Reaches(_view.Group(group).Record))
-        .Where(s => among?.Invoke(s.Silo) != false).OrderBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
+        .Where(s => among?.Invoke(s.Silo) != false)
+        .OrderByDescending(s => IsReady(s, now)).ThenBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
         .Select(s => new SiloIncarnation(s.Site, s.Silo, s.Record.Nonce)).FirstOrDefault();
 
-    private IEnumerable<string> LiveSilos(SiteId site, GroupRecord record, MonotonicTime now) =>
-        _view.Sessions.Where(s => s.Site == site && s.IsLive(now, _timings) && s.Reaches(record)).Select(s => s.Silo);
+    private IEnumerable<SeenSession> LiveSilos(SiteId site, GroupRecord record, MonotonicTime now) =>
+        _view.Sessions.Where(s => s.Site == site && s.IsLive(now, _timings) && s.Reaches(record));
 
     /// <summary>Rendezvous hashing: every silo computes the same order, and one that comes or goes moves only its own share.</summary>
     private static ulong Weight(GroupId group, string silo)

@@ -104,14 +104,13 @@ public sealed partial class SiloOwnership
         // A silo that has not heard from the arbiter for a whole lease cannot know who holds one.
         if (now - _view.ListedAt >= _timings.ChallengerSpan) return new(GroupWhereabouts.ArbiterSilent, null, default);
         if (_view.Find(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
-        return record.Holder is { } other && other != _self && IsLive(other, now)
+        return record.Holder is { } other && other != _self && SessionOf(other) is { } session && IsLiveOrStalled(session, now)
             ? new(GroupWhereabouts.Elsewhere, other, record.Epoch)
             : new(GroupWhereabouts.Nobody, null, record.Epoch);
     }
 
     /// <summary>Whether a silo incarnation's session was seen to renew within its lease.</summary>
-    public bool IsLive(SiloIncarnation silo, MonotonicTime now) =>
-        _view.Session(silo.Site, silo.Silo) is { } session && session.Record.Nonce == silo.Nonce && session.IsLive(now, _timings);
+    public bool IsLive(SiloIncarnation silo, MonotonicTime now) => SessionOf(silo)?.IsLive(now, _timings) == true;
 
     /// <summary>When the session of a group's recorded holder was first seen to be over; null if it is not.</summary>
     internal MonotonicTime? HolderEndedAt(GroupId group) =>
@@ -166,6 +165,7 @@ public sealed partial class SiloOwnership
         TickHolders(now);
         TickRosters(now);
         ForgetClosed();
+        NoteReadiness(now);
         Probe(now);
         Read(now);
         if (_isLeaving) GiveAway(now);
@@ -241,6 +241,7 @@ public sealed partial class SiloOwnership
     {
         // All other in-doubt transactions compare an outdated session revision, so they can never be applied.
         _doubts.Clear();
+        if (_hasSession && plan.SentAt >= _deadline) _watchingSince = plan.SentAt;
         _session = revision;
         _hasSession = true;
         var deadline = plan.SentAt + _timings.HolderSpan;
@@ -366,32 +367,5 @@ public sealed partial class SiloOwnership
         _deadline = MonotonicTime.Never;
         CloseAll(reason);
         _output.Add(new IncarnationEnded(reason));
-    }
-
-    // Explains to waiters why nothing happens.
-    /// <summary>The groups with no holder, or an unresponsive one.</summary>
-    public IEnumerable<GroupId> Unowned(MonotonicTime now) =>
-        _view.Groups.Where(group => _view.Group(group).Record.Holder is not { } holder || !IsLive(holder, now));
-
-    /// <summary>
-    /// What keeps this silo from taking a group that nobody holds, as the end of a sentence; null when nothing does and it is about to.
-    /// </summary>
-    public string? ObstacleTo(GroupId group, MonotonicTime now)
-    {
-        if (HasEnded) return "its session has ended";
-        if (now - _view.ListedAt >= 2 * _timings.RenewEvery) return "the arbiter answers too late or not at all";
-        if (now - _stores.WrittenAt > _timings.StoreFreshness) return "the store of its site takes no writes";
-        if (!_hasSession) return "the session of its previous run has not ended yet, or its own cannot be recorded";
-        if (now >= _deadline) return "its session could not be renewed";
-        if (_diverged.Contains(group)) return "the group's log could not be continued or read here";
-        if (_view.Find(group) is not { } record) return "no such group is recorded";
-        if (_stores.Fails(record)) return $"store {StoreNumbers.In(record, _self.Site)} of its site takes no writes";
-        if (!_stores.CanServe(record))
-            return $"the store of its site, {_stores.MemberFor(record)}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
-        if (LeavesToOthers(record))
-            return IsFar(_self.Site) ? "its site is far" : $"its site was removed: 'client sites register {_self.Site}' undoes that";
-        if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
-            return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
-        return IsInDoubt(group) ? "a change to it has an unknown outcome" : null;
     }
 }

@@ -30,6 +30,9 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     /// <summary>Whether the link to another site is up.</summary>
     public bool IsConnected(SiteId site) => link?.Peers.Any(peer => peer.Site == site && peer.Status.IsConnected) == true;
 
+    /// <inheritdoc cref="IStalledCalls.Abandon"/>
+    public void AbandonStalledCalls(SiteId site) => (link?.GetPeer(site) as IStalledCalls)?.Abandon();
+
     /// <inheritdoc cref="ICellStore.ExecuteAsync"/>
     public async Task<CellStanding?> ExecuteAsync(
         SiteId site, GroupId group, StoreHolder holder, CellRequest request, TimeSpan deadline, CancellationToken cancellationToken) =>

@@ -17,6 +17,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
 {
     private readonly StrongDiagnostics _diagnostics;
     private readonly ILogger _logger;
+    private readonly ILivenessEvidence _evidence;
     private readonly long _started;
     private readonly Lock _gate = new();
     private readonly Dictionary<GroupId, HeldGroup> _held = [];
@@ -31,12 +32,13 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private string? _trouble;
 
     public OwnershipEngine(
-        StrongStateOptions options, SiteId site, string silo, IArbiter arbiter, GroupStores stores, TimeProvider time,
-        StrongMetrics metrics, StrongDiagnostics diagnostics, Lazy<IGrainFactory> grains,
+        StrongStateOptions options, SiteId site, string silo, IArbiter arbiter, GroupStores stores, ILivenessEvidence evidence,
+        TimeProvider time, StrongMetrics metrics, StrongDiagnostics diagnostics, Lazy<IGrainFactory> grains,
         WaitingWork waiting, ILogger logger)
     {
         (Options, Site, Silo, Stores, Clock, Metrics, _diagnostics, _logger) =
             (options, site, silo, stores, time, metrics, diagnostics, logger);
+        _evidence = evidence;
         _started = time.GetTimestamp();
         Affinity = AffinityRule.Parse(options.Affinity);
         (Waiting, Windows) = (waiting, new(options, waiting));
@@ -44,6 +46,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         Format = new(this, arbiter, logger);
         Sites = new(this, arbiter);
         Export = new(logger);
+        StalledPeers = new(this);
         _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
         _ownership = CreateOwnership();
         (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
@@ -77,6 +80,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     /// <summary>Takes a <see cref="RebalanceGroup"/>, a <see cref="RenewEpoch"/> or a <see cref="RefuseSilo"/>.</summary>
     public required Action<OwnershipOutput> ToHost { private get; init; }
     public GroupLocator Locator { get; }
+    public StalledPeers StalledPeers { get; }
     public CellLoader Cells { get; }
     public OwnershipReports Reports { get; }
 
@@ -146,6 +150,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         foreach (var held in _held.Values) held.Trim(now, Options);
         foreach (var tidier in _tidiers) tidier.Tick(now);
         Reports.TellUnowned(now);
+        StalledPeers.Tick(now);
     });
 
     public void OnHint() => Step(_ => _ownership.OnHint());
@@ -366,7 +371,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             [.. Options.Sites], Options.Timings)
         {
             AsksToRebalance = true, HasSubleases = true, TakesFormatTwo = Format.IsAllowed, FarSite = Options.FarSite,
-            HomeSite = Options.HomeSite, Affinity = Affinity, StartGrace = Options.StartGrace,
+            HomeSite = Options.HomeSite, Affinity = Affinity, StartGrace = Options.StartGrace, Evidence = _evidence,
         };
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]

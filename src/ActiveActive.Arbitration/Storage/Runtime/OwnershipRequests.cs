@@ -89,6 +89,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         {
             engine.Metrics.StoreFailed(engine.Site);
             LogSilence(engine.Site, "a probe", error);
+            if (error is ActiveActiveException { Outcome: CallOutcome.NotApplied })
+                engine.Step(_ => ownership.OnStoreRefused(DurableStrongStore.Behind(store)?.Admission.Number ?? 0));
         }
     }
 

@@ -1,0 +1,61 @@
+namespace ActiveActive.Protocol.Ownership;
+
+/// <content>
+/// Tells a slow silo from a dead one (S34). All of this only puts off a takeover that the expired session already allows.
+/// </content>
+public sealed partial class SiloOwnership
+{
+    /// <summary>When this silo last got its lease back. Whatever had kept it from renewing may have kept the others too.</summary>
+    private MonotonicTime _watchingSince = MonotonicTime.Never;
+    private bool _isReady;
+
+    /// <summary>Null for a host that has none. An expired session then counts as a death.</summary>
+    internal ILivenessEvidence? Evidence { get; init; }
+
+    /// <summary>The time in which a silo that can renew is seen to.</summary>
+    private TimeSpan RenewalSeenWithin => (2 * _timings.RenewEvery) + _timings.ArbiterTimeout;
+
+    /// <summary>A probe of one of the site's stores has failed, other than by silence.</summary>
+    internal void OnStoreRefused(int store) => _isUrgent |= _stores.OnRefused(store);
+
+    /// <summary>Whether no silo of another site renews, and none is waited for.</summary>
+    internal bool IsLost(SiteId site, MonotonicTime now) =>
+        now < _deadline && !_view.Sessions.Any(session => session.Site == site && IsLiveOrStalled(session, now));
+
+    /// <summary>Whether a group's holder is another silo of this site, which is silent and may yet be voted out.</summary>
+    internal bool HasStalledHolder(GroupId group, MonotonicTime now) =>
+        now < _deadline && _view.Find(group)?.Holder is { } holder && holder.Site == _self.Site && holder != _self
+        && SessionOf(holder) is { } session && session.IsExpired(now, _timings) && IsStalled(session, now);
+
+    private SeenSession? SessionOf(SiloIncarnation silo) =>
+        _view.Session(silo.Site, silo.Silo) is { } session && session.Record.Nonce == silo.Nonce ? session : null;
+
+    private bool IsLiveOrStalled(SeenSession session, MonotonicTime now) => session.IsLive(now, _timings) || IsStalled(session, now);
+
+    /// <summary>Whether the silo of an expired session is still waited for.</summary>
+    private bool IsStalled(SeenSession session, MonotonicTime now)
+    {
+        if (Evidence is null || session.Record.IsTombstone) return false;
+        var isNeighbour = session.Site == _self.Site;
+        if (isNeighbour && session.Record.Address is { } address && Evidence.IsDead(address)) return false;
+        if (_hasSession && (now >= _deadline || now - _watchingSince < RenewalSeenWithin)) return true;
+        if (session.Record is { Address: null } or { IsGivingUp: true }) return false;
+
+        var overdue = now - (session.SeenAt > _watchingSince ? session.SeenAt : _watchingSince) - _timings.ChallengerSpan;
+        // Its own site sees what becomes of it, and takes over first.
+        return isNeighbour || _view.Sessions.Any(other => other.Site == session.Site && other.Stays(now, _timings))
+            ? overdue < Evidence.MemberTolerance
+            : overdue < _timings.StallTolerance && Evidence.Answers(session.Site);
+    }
+
+    private bool IsReady(SeenSession session, MonotonicTime now) =>
+        session.Record is { IsStarting: false, IsGivingUp: false } && now - session.SeenAt < RenewalSeenWithin;
+
+    /// <summary>Without its links, a silo would drop the other sites' stores from the sets of the groups that it gets.</summary>
+    private void NoteReadiness(MonotonicTime now)
+    {
+        if (_isReady || Evidence is not { HasStarted: true } evidence || _view.ListedAt == MonotonicTime.Never) return;
+        _isReady = OtherSilos(now).All(other => other.Site == _self.Site || !_members.Contains(other.Site) || evidence.Answers(other.Site));
+        _isUrgent |= _isReady;
+    }
+}
