@@ -21,6 +21,7 @@ public static class GrainOwnershipExtensions
     public static FencingToken GetFencingToken(this IGrainBase grain) => LeaseOf(grain).Token;
 
     /// <summary>Cancelled when this activation ceases to be the one, so that its work can stop.</summary>
+    /// <remarks>Also when the lease lapses. An activation that has asked for this token then ends, where others are suspended.</remarks>
     /// <exception cref="InvalidOperationException">The grain exists in each site, or is still being constructed.</exception>
     public static CancellationToken GetOwnershipLost(this IGrainBase grain) => LeaseOf(grain).OwnershipLost;
 

@@ -44,6 +44,7 @@ public interface IStrongState<T> where T : class, new()
     FencingToken Token { get; }
 
     /// <summary>Cancelled when this silo ceases to own the state, so that outbound effects of this activation can stop.</summary>
+    /// <remarks>Also when the lease lapses. An activation that has asked for this token then ends, where others are suspended.</remarks>
     CancellationToken OwnershipLost { get; }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using Orleans.Configuration;
+
 namespace ActiveActive.Traffic;
 
 /// <summary>
@@ -13,8 +15,21 @@ internal sealed class AttemptDeadline(TimeSpan timeout, TimeProvider time, Gatew
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    private bool _isOn;
+
+    /// <summary>Takes over the client's timeout, unless the application has given it another.</summary>
+    public void Replace(ClientMessagingOptions client, TimeSpan callTimeout)
+    {
+        if (client.ResponseTimeout != timeout) return;
+        client.ResponseTimeout = callTimeout;
+        _isOn = true;
+    }
+
+    /// <summary>The same for the calls that wait for a slow silo.</summary>
+    public AttemptDeadline WhileOpen(GatewayConnections connections) => new(timeout, time, connections) { _isOn = _isOn };
+
     public Task Invoke(IOutgoingGrainCallContext context) =>
-        context.Request.GetDefaultResponseTimeout() is null ? LimitAsync(context.Invoke) : context.Invoke();
+        _isOn && context.Request.GetDefaultResponseTimeout() is null ? LimitAsync(context.Invoke) : context.Invoke();
 
     public async Task LimitAsync(Func<Task> send)
     {

@@ -115,8 +115,8 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
         while (true)
         {
             var (gateways, timeout) = (new GatewayConnections(), _options.AttemptTimeout);
-            var deadline = _options.WaitsForSlowSilos ? new AttemptDeadline(timeout, _time) : null;
-            _host = Build(gateways, deadline);
+            var deadline = new AttemptDeadline(timeout, _time);
+            _host = Build(gateways, timeout, deadline);
             try
             {
                 _observers.Attach(Site, _host.Services);
@@ -132,12 +132,10 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
                 }
 
                 _silos.Attach(services);
-                var calls = OrleansRegistrations.CallsWith(services, deadline is null ? [_silos] : [_silos, deadline]);
+                var calls = OrleansRegistrations.CallsWith(services, _silos, deadline);
                 _current = new ConnectedCluster(this, services.GetRequiredService<IClusterClient>(), calls, gateways)
                 {
-                    PatientRuntime = deadline is null
-                        ? calls
-                        : OrleansRegistrations.CallsWith(services, _silos, new AttemptDeadline(timeout, _time, gateways)),
+                    PatientRuntime = OrleansRegistrations.CallsWith(services, _silos, deadline.WhileOpen(gateways)),
                 };
                 LogConnected(_logger, Site);
                 return;
@@ -161,12 +159,12 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             ? limit
             : null;
 
-    private IHost Build(GatewayConnections gateways, AttemptDeadline? deadline)
+    private IHost Build(GatewayConnections gateways, TimeSpan timeout, AttemptDeadline deadline)
     {
         var builder = ClientHosts.CreateBuilder(_loggers);
         builder.UseOrleansClient(client =>
         {
-            client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = _options.LongestAttempt);
+            client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = timeout);
             client.Configure<GatewayOptions>(o => o.GatewayListRefreshPeriod = _options.GatewayRefreshPeriod);
             client.Configure<ClientConnectionOptions>(o => o.ConfigureConnection(connection => connection.Use(_connections.Watch)));
             client.UseConnectionRetryFilter(async (error, stop) =>
@@ -188,7 +186,9 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             ClusterFilters.Restrict(client.Services);
             _observers.Streams.AddTo(client.Services, this);
             client.AddOutgoingGrainCallFilter(_silos);
-            if (deadline is not null) client.AddOutgoingGrainCallFilter(deadline);
+            client.AddOutgoingGrainCallFilter(deadline);
+            if (_options.WaitsForSlowSilos)
+                client.Services.PostConfigure<ClientMessagingOptions>(o => deadline.Replace(o, _options.CallTimeout));
         });
         builder.Services.AddSingleton(client => new OpenCalls(client, StoppingSilos, InFlight));
         _observers.AddTo(builder.Services);

@@ -129,6 +129,17 @@ public sealed class StrongSimulationTests
         Assert.InRange(results.Sum(r => r.Carried), 20, int.MaxValue);
     }
 
+    /// <summary>S34, S35.</summary>
+    [Fact]
+    public void Run_OnlyStalls_EndsNoHoldAndNoActivation()
+    {
+        for (var seed = 1; seed <= 30; seed++)
+        {
+            var result = StrongSimulation.Run(WithGuests(seed, Mutant.None) with { OnlyStalls = true });
+            Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
+        }
+    }
+
     private static StrongOptions WithGuests(int seed, Mutant mutant) => new(seed, mutant) { HasGuests = true, SilosPerSite = 3 };
 
     private static StrongOptions WithCells(int seed, Mutant mutant) => new(seed, mutant) { HasCells = true, Groups = 1 };
@@ -182,6 +193,8 @@ public sealed class StrongSimulationTests
         { Mutant.TwoActivationsAcrossHandOver, 300 },
         { Mutant.WriteFromPausedSilo, 300 },
         { Mutant.HandOverWithoutPause, 300 },
+        { Mutant.ResumesAfterAnotherHasRun, 300 },
+        { Mutant.SlowIsDead, 20 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
@@ -196,6 +209,7 @@ public sealed class StrongSimulationTests
                 Mutant.NoFence => Sleepy(seed, mutant),
                 Mutant.TakeOverUnasked => new StrongOptions(seed, mutant) { TakeOversByHand = true },
                 Mutant.TakeOverKeepsThirdSiteUnasked => new StrongOptions(seed, mutant) { Sites = 3 },
+                Mutant.SlowIsDead => WithGuests(seed, mutant) with { OnlyStalls = true },
                 >= Mutant.SubleaseOutlastsLease => WithGuests(seed, mutant),
                 >= Mutant.ActivationOutlivesHold => new StrongOptions(seed, mutant) { HasGrains = true },
                 >= Mutant.PatchOnWrongBase => WithCells(seed, mutant),

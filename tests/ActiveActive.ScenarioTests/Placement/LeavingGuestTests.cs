@@ -66,9 +66,9 @@ public sealed class LeavingGuestTests
         var holder = sites.RuntimeOf(sites.Holder);
         await Until.TrueAsync("a new epoch", () =>
         {
-            var isLost = lost.IsCancellationRequested;
+            var isLost = lost.IsCancellationRequested && holder.Find(new(0))?.Epoch > token.Epoch;
             if (!isLost && holder.Engine.LeaseRemaining > TimeSpan.FromMinutes(2)) sites.Sites.A.Clock.Advance(TimeSpan.FromSeconds(1));
-            return isLost && holder.Find(new(0)) is { IsServedHere: true } now && now.Epoch > token.Epoch;
+            return isLost && holder.Find(new(0)) is { IsServedHere: true };
         });
         Volatile.Write(ref isCut, false);
         var write = new RecordRequest(RecordVerb.Write, StateRecord.CellOf(grain.GetGrainId(), "page")) { ETag = StateRecord.AnyETag };

@@ -17,7 +17,7 @@ internal sealed class FaultPlan(StrongSimulation simulation)
     {
         if (simulation.IsHealing) return;
         Inject();
-        _world.At(_world.Between(200, 4_000), Next);
+        _world.At(simulation.Options.OnlyStalls ? _world.Between(13_000, 14_000) : _world.Between(200, 4_000), Next);
     }
 
     private void Inject()
@@ -32,6 +32,12 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         if (simulation.Options.OnlyHandOvers)
         {
             Move(site);
+            return;
+        }
+
+        if (simulation.Options.OnlyStalls)
+        {
+            Stall();
             return;
         }
 
@@ -134,6 +140,25 @@ internal sealed class FaultPlan(StrongSimulation simulation)
                 simulation.Arbiter.Forget(_world.Random.Next(1, 6));
                 break;
         }
+    }
+
+    /// <summary>One silo of each site goes on: a site of which nothing answers is taken over.</summary>
+    private void Stall()
+    {
+        foreach (var site in simulation.Sites)
+        {
+            var spared = _world.Pick([.. simulation.Processes.Where(p => p.Site == site)]);
+            foreach (var silo in simulation.Processes.Where(p => p.Site == site && p != spared && _world.Chance(0.5)))
+                silo.Pause(Length());
+            if (_world.Chance(0.2)) Cut(Length(), (site.Value, Links.Arbiter), (Links.Arbiter, site.Value));
+            simulation.Store(site).IsDown = _world.Chance(0.3);
+            _world.At(Length(), () => simulation.Store(site).IsDown = false);
+        }
+
+        simulation.Arbiter.IsDown = _world.Chance(0.4);
+        _world.At(Length(), () => simulation.Arbiter.IsDown = false);
+
+        long Length() => _world.Between(1_000, 10_000);
     }
 
     private void Move(SiteId to)

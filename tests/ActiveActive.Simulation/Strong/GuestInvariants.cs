@@ -6,7 +6,7 @@ namespace ActiveActive.Simulation.Strong;
 /// <summary>
 /// I17: once another activation of a grain has run, no earlier one starts a call, and no migrated one has missed it. I18: neither does an
 /// earlier one write. I19: an activation that follows one which may still be running has a higher fencing token. I20: a call starts only
-/// in the epoch that the arbiter has. I21: if nothing fails, no activation is lost.
+/// in the epoch that the arbiter has. I21: if nothing fails, or things only stall, no activation is lost.
 /// </summary>
 internal sealed class GuestInvariants(StrongSimulation simulation)
 {
@@ -28,7 +28,8 @@ internal sealed class GuestInvariants(StrongSimulation simulation)
     public void OnChanged(GuestActivation grain, SimulatedSilo silo)
     {
         simulation.World.Note("booking", (int)grain.State, () => $"{grain} {grain.State} at {silo.Ownership.Self}");
-        if (simulation.Options.OnlyHandOvers && grain is { State: BookingState.Lost, HasRun: true, HasMigrated: false })
+        if (simulation.Options is { OnlyHandOvers: true } or { OnlyStalls: true }
+            && grain is { State: BookingState.Lost, HasRun: true, HasMigrated: false })
             throw new InvariantBrokenException($"I21 {grain} is lost at {silo.Ownership.Self}");
     }
 

@@ -7,7 +7,7 @@ namespace ActiveActive.Simulation.Strong;
 /// What must hold after every step, seen from above with true time and all stores open. I1: one nonce per epoch. I2: epochs never fall at a
 /// store, and its states are never ahead of its log. I3: an acknowledged write is in every store of the recorded set. I4: holders come from
 /// the set. I5: no acknowledgement without the recorded set (I3 at the instant of acknowledging). I8: one reader per group. I10: take-overs
-/// as said.
+/// as said. I22: a stall ends no hold.
 /// </summary>
 internal sealed class Invariants(StrongSimulation simulation)
 {
@@ -29,6 +29,9 @@ internal sealed class Invariants(StrongSimulation simulation)
     public GroupRecord Record(GroupId group) => _records[group];
 
     public void OnHold() => Holds++;
+
+    public void OnClosed(GroupHolder holder) =>
+        Require(!simulation.Options.OnlyStalls, $"I22 {holder.Group}: a stall ends the hold of {holder.Epoch}: {holder.Closed}");
 
     /// <summary>A process has run: only then can a new reader appear.</summary>
     public void OnProcess() => _isProcessDirty = true;

@@ -106,4 +106,10 @@ public enum Mutant
 
     /// <summary>A group is handed over when its guests have been told to pause, and not when they have.</summary>
     HandOverWithoutPause,
+
+    /// <summary>A guest whose sublease has lapsed goes on under the next holder, although another activation has run.</summary>
+    ResumesAfterAnotherHasRun,
+
+    /// <summary>A silent silo counts as dead. Needs <see cref="StrongOptions.OnlyStalls"/>.</summary>
+    SlowIsDead,
 }

@@ -131,13 +131,15 @@ internal sealed class SimulatedGuests
     private void Renew(Sublease sublease)
     {
         var renewal = sublease.Renew(_silo.Now);
+        var forgetsRefusals =
+            Mutant == (_silo.Now < sublease.KeptUntil ? Mutant.TwoActivationsAcrossHandOver : Mutant.ResumesAfterAnotherHasRun);
         SendToHolder(sublease, holder =>
         {
             var deadline = Mutant == Mutant.SubleaseOutlastsLease
                 ? holder.Now + _simulation.Timings.HolderSpan : holder.Ownership.LeaseDeadline;
             var heard = Mutant == Mutant.HandOverWithoutPause ? renewal with { HasLease = false } : renewal;
             var grant = holder.Ownership.RosterOf(renewal.Group)?.Answer(Ownership.Self.Nonce, heard, deadline, holder.Now);
-            if (Mutant == Mutant.TwoActivationsAcrossHandOver && grant is not null && renewal.Carried is not [])
+            if (forgetsRefusals && grant is not null && renewal.Carried is not [])
                 grant = grant with { Refused = [] };
             holder.Guests!.Send(_silo, () => sublease.OnGrant(renewal, grant, _silo.Now));
         });

@@ -29,11 +29,12 @@ internal sealed class SimulatedSilo
         // Drift up to the limit the timings allow for, in either direction.
         _rate = 1 + (((_world.Random.NextDouble() * 2) - 1) * simulation.Timings.DriftRate);
         _offset = _world.Between(0, 1_000_000);
-        _ownership = new SiloOwnership(
-            new SiloIncarnation(site, name, $"{name}.{run}"), simulation.Sites, simulation.TimingsOf(site), simulation.Limits)
+        var self = new SiloIncarnation(site, name, $"{name}.{run}");
+        _ownership = new SiloOwnership(self, simulation.Sites, simulation.TimingsOf(site), simulation.Limits)
         {
             AsksToRebalance = simulation.Options.HasGrains,
             HasSubleases = simulation.Options.HasGuests,
+            Evidence = new SimulatedEvidence(simulation, self),
         };
         Grains = simulation.Options.HasGrains ? new(simulation, this) : null;
         _mutations = new ArbiterMutations(simulation, site, name);
@@ -326,6 +327,7 @@ internal sealed class SimulatedSilo
                 hosted.Speculative = hosted.Committed.Copy();
                 break;
             case HolderClosed closed:
+                _simulation.Invariants.OnClosed(hosted.Holder);
                 _world.Note("closed", hosted.Holder.Group.Value,
                     () => $"{hosted.Holder.Group} {_ownership.Self} {hosted.Holder.Epoch}: {closed.Reason}");
                 foreach (var request in hosted.AllWaiting()) Answer(request, new ClientAnswer(RecordedOutcome.Unknown, default));

@@ -61,6 +61,11 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// <summary>Nothing fails: groups are handed over, and silos stop one at a time. Then no call may be refused (S12).</summary>
     public bool OnlyHandOvers { get; init; }
 
+    /// <summary>
+    /// Silos, stores and the arbiter stall for up to 10 s, alone and together. Then no hold and no activation may end (S34, S35).
+    /// </summary>
+    public bool OnlyStalls { get; init; }
+
     /// <summary>Keeps the events as text.</summary>
     public bool Trace { get; init; }
 }

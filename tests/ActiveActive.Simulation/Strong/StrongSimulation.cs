@@ -23,14 +23,16 @@ public sealed class StrongSimulation
     {
         Options = options;
         Sites = [.. Enumerable.Range('a', options.Sites).Select(letter => SiteId.Parse($"{(char)letter}"))];
-        World = new World(options.Seed, options.Trace) { IsCalm = options.OnlyHandOvers };
+        World = new World(options.Seed, options.Trace) { IsCalm = options.OnlyHandOvers || options.OnlyStalls };
         Timings = new LeaseTimings
         {
             // A small margin exposes more bugs; it is legal as long as the timings validate.
             Margin = TimeSpan.FromMilliseconds(World.Chance(0.5) ? 50 : 500),
             JoinTimeout = TimeSpan.FromSeconds(3),
+            // Faults last up to 14 s, and many of them should outlast the patience.
+            StallTolerance = options.OnlyStalls ? new LeaseTimings().StallTolerance : TimeSpan.FromSeconds(options.Seed % 5),
             // No rebalancing when only the site link fails: no group may move then.
-            RebalanceAfter = TimeSpan.FromSeconds(options.OnlyTheSiteLinkFails ? 0 : options.Seed % 2),
+            RebalanceAfter = TimeSpan.FromSeconds(options.OnlyTheSiteLinkFails || options.OnlyStalls ? 0 : options.Seed % 2),
         };
         Invariants = new Invariants(this);
         if (options.HasCells)

@@ -45,11 +45,14 @@ public sealed class SiloOwnershipTests
         Assert.False(bench.Serves);
     }
 
-    [Fact]
-    public void Renew_WithoutARecentDurableWriteToTheOwnStore_IsWithheld()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Renew_WithoutARecentDurableWriteToTheOwnStore_IsWithheld(bool refuses)
     {
         var bench = Serving();
-        bench.Sleep(bench.Timings.StoreFreshness + Moment);
+        if (refuses) bench.Ownership.OnStoreRefused(0);
+        bench.Sleep((refuses ? bench.Timings.StoreFreshness : bench.Timings.StallTolerance) + Moment);
         bench.Ownership.Tick(bench.Now);
 
         Assert.DoesNotContain(bench.Ownership.TakeOutput(), o => o is CommitOwnership);

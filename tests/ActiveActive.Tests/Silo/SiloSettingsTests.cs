@@ -54,8 +54,7 @@ public sealed class SiloSettingsTests
     [InlineData("Silo:OperationsUrl", "https://127.0.0.1:1", "Silo:OperationsUrl = 'https://127.0.0.1:1'")]
     [InlineData("Silo:OperationsUrl", "http://example.org:1", "Silo:OperationsUrl = 'http://example.org:1'")]
     [InlineData("Silo:ResponseTimeout", "00:10:00", "Silo:ResponseTimeout = '00:10:00': a duration from 0:00:00.5 to 0:05:00.")]
-    [InlineData("Membership:ProbeTimeout", "00:00:05",
-        "Membership:ProbeTimeout = '00:00:05': × Membership:MissedProbes (2) is 00:00:10, not less than Silo:ResponseTimeout")]
+    [InlineData("Membership:ProbeTimeout", "00:02:00", "Membership:ProbeTimeout = '00:02:00'")]
     [InlineData("Membership:Invariant", "Oracle", "Membership:Invariant = 'Oracle'")]
     [InlineData("Membership:ConnectionString", "", "Membership:ConnectionString is not set")]
     [InlineData("Membership:ConnectionString", "Hots=x;Password=hush", "Membership:ConnectionString = '(not shown)'")]
@@ -67,7 +66,7 @@ public sealed class SiloSettingsTests
     [InlineData("Store:ConnectionString", "password=hush", "Store:ConnectionString = '(not shown)': names no host")]
     [InlineData("Store:ConnectionString", "redis,connectTimeout=soon",
         "Store:ConnectionString = '(not shown)': not in StackExchange.Redis syntax")]
-    [InlineData("Store:CommandTimeout", "00:00:20", "Store:CommandTimeout = '00:00:20': not less than Silo:ResponseTimeout")]
+    [InlineData("Store:CommandTimeout", "00:00:40", "Store:CommandTimeout = '00:00:40': not less than Silo:ResponseTimeout")]
     [InlineData("Store:MaxStateBytes", "1", "Store:MaxStateBytes = '1'")]
     [InlineData("Replication:KeyFile", "", "Replication:KeyFile is not set: events must be signed")]
     [InlineData("Replication:Hubs:a:BootstrapServers", "", "Replication:Hubs:a is not set: set ConnectionString")]

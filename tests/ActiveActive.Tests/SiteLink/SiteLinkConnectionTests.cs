@@ -167,7 +167,7 @@ public sealed class SiteLinkConnectionTests
         await pair.Answering.Events.WaitAsync<SiteLinkEvent.Accepted>();
         pair.Dialling.Faults.Inject(new(B, SiteLinkDirection.Outgoing, true, TimeSpan.Zero, TimeSpan.FromMinutes(5)));
 
-        for (var i = 0; i < 10; i++) pair.Clock.Advance(TimeSpan.FromSeconds(1));
+        for (var i = 0; i < 25; i++) pair.Clock.Advance(TimeSpan.FromSeconds(1));
 
         await pair.Answering.Events.WaitAsync<SiteLinkEvent.Released>();
     }

@@ -16,6 +16,8 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     private const string ReceiptsKey = "aa.receipts";
     private const ConfigureAwaitOptions InTurn = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
 
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+
     private HeldGroup? _held;
     private ActivationRecords? _records;
     private CancellationTokenSource? _lost;
@@ -31,7 +33,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     /// <summary>Whether it will never be valid again.</summary>
     public bool IsLost => Sublease.View is var view && State switch
     {
-        BookingState.Admitted => view.Held is null && Engine.Now >= view.KeptUntil,
+        BookingState.Admitted => view.Held is null && Engine.IsStopped && Engine.Now >= view.KeptUntil,
         var state => state == BookingState.Lost,
     };
 
@@ -54,6 +56,18 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
 
     FencingToken IGrainLease.Token => MayRead ? Token : throw (_hasBegun ? CallEffects.Refuse(Refusal()) : NotYet());
 
+    /// <summary>The application's token. It must fire before another owner starts, and cannot be taken back if none does.</summary>
+    CancellationToken IGrainLease.OwnershipLost
+    {
+        get
+        {
+            if (!_hasBegun) throw NotYet();
+            if (!EndsWithLease) Sublease.Change(sublease => sublease.BindToLease(this));
+            return IsResident ? Held.LeaseLost : OwnershipLost;
+        }
+    }
+
+    /// <summary>Cancelled when it is lost, and not while it is suspended.</summary>
     public CancellationToken OwnershipLost
     {
         get
@@ -65,9 +79,9 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
         }
     }
 
-    /// <summary>The end of a wait for a handover that begins now.</summary>
+    /// <summary>The end of a wait for its holder that begins now: early enough for a caller to hear of it.</summary>
     public MonotonicTime PatientUntil =>
-        Engine.Now + (Engine.Options.ServingWait == TimeSpan.Zero ? TimeSpan.Zero : Engine.Options.Timings.Duration);
+        Engine.Now + (Engine.Options.ServingWait == TimeSpan.Zero ? TimeSpan.Zero : Engine.Waiting.Patience * 0.9);
 
     private OwnershipEngine Engine => runtime.Engine;
 
@@ -110,6 +124,23 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     {
         while (!IsValid && !IsLost) await Task.Delay(Engine.Options.TickEvery, Engine.Clock);
         return !IsLost;
+    }
+
+    /// <summary>Waits for the successor of a holder that has not answered. That has fenced the stores, so no late write arrives.</summary>
+    /// <returns>False if none comes in time, or that holder still renews its lease.</returns>
+    public async Task<bool> WhenCarriedFromAsync(Epoch epoch)
+    {
+        var until = PatientUntil;
+        var endOfLease = Engine.Now + Engine.Options.Timings.HolderSpan;
+        while (!IsLost && Engine.Now < until)
+        {
+            var view = Sublease.View;
+            if (view.Location?.Epoch > epoch) return true;
+            if (view.ValidUntil > endOfLease) break;
+            await Task.Delay(Engine.Options.TickEvery, Engine.Clock);
+        }
+
+        return false;
     }
 
     /// <summary>Waits before a refused request is sent again.</summary>
@@ -198,16 +229,19 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     {
         // A gateway would take more silence for a lost call; told to, it asks again.
         var isRouted = !_hasBegun && RequestContext.Get(StrongGroups.NotForwarded) is not null;
-        var until = isRouted || _held is not null ? Engine.Now + Engine.Options.ServingWait : PatientUntil;
+        var until = isRouted || (_held is not null && Engine.LeaseRemaining > TimeSpan.Zero)
+            ? Engine.Now + Engine.Options.ServingWait
+            : PatientUntil;
         while (true)
         {
             var (changed, view, left) = (Sublease.Changed, Sublease.View, until - Engine.Now);
             if (IsValidIn(view)) return view;
             if (IsLost && _hasBegun) Leave(); // the next call needs another activation, whatever became of the notice
-            if (IsLost || (view.Held is not null && Engine.LeaseRemaining == TimeSpan.Zero)) throw Engine.Locator.Refusal(Group);
+            if (IsLost || (!_hasBegun && view.Held is not null && !Engine.HasOrExpectsLease)) throw Engine.Locator.Refusal(Group);
             if (left <= TimeSpan.Zero)
                 throw isRouted && Engine.Locator.Redirect(Group) is NotOwnerException to ? to.BeforeCall() : Refusal();
-            await changed.WaitAsync(left + TimeSpan.FromMilliseconds(1), Engine.Clock).ConfigureAwait(InTurn);
+            await changed.WaitAsync((left < LookAgain ? left : LookAgain) + TimeSpan.FromMilliseconds(1), Engine.Clock)
+                .ConfigureAwait(InTurn);
         }
     }
 

@@ -97,7 +97,8 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     public FencingToken Token => Require().Held.Token;
 
     /// <inheritdoc/>
-    public CancellationToken OwnershipLost => _cell?.Held.OwnershipLost ?? throw _engine.Locator.Refusal(_group);
+    public CancellationToken OwnershipLost =>
+        _cell is null ? throw _engine.Locator.Refusal(_group) : _context.GetComponent<IGrainLease>()!.OwnershipLost;
 
     /// <inheritdoc/>
     public async Task<TResult> ReadAsync<TResult>(Func<T, TResult> read)

@@ -3,8 +3,8 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// One activation's records, at whichever silo of the site holds its group. A request that meets a handover goes on to the next holder.
-/// Used in the activation's turns.
+/// One activation's records, at whichever silo of the site holds its group. A request that meets a handover or a takeover goes on to the
+/// next holder. Used in the activation's turns.
 /// </summary>
 internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells, HolderLink holders) : GrainRecords
 {
@@ -29,26 +29,38 @@ internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells,
     public override async Task<RecordAnswer> RunAsync(RecordRequest request)
     {
         if (request.Writes) _writes++;
+        OutcomeUnknownException? unanswered = null;
         try
         {
             for (var (tries, until) = (1, default(MonotonicTime?)); ; tries++)
             {
                 var holder = _isOver ? throw Ended(request.Cell) : await lease.RequireAsync();
+                if (holder.Held is null && request is { Verb: RecordVerb.Write, WriteId.IsNone: true })
+                    request = request with { WriteId = holders.NextWriteId() };
                 try
                 {
                     return Note(request, await SendAsync(holder, request));
                 }
-                catch (ActiveActiveException moved) when (moved is NotOwnerException or OwnerUnreachableException && !lease.IsResident)
+                catch (ActiveActiveException moved)
+                    when (moved is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException && !lease.IsResident)
                 {
                     if (!await lease.PauseAsync(tries, until ??= lease.PatientUntil)) throw;
                 }
+                catch (OutcomeUnknownException unknown) when (holder.Held is null && request.IsRepeatable)
+                {
+                    if (!await lease.WhenCarriedFromAsync(holder.Location!.Epoch)) throw;
+                    unanswered = unknown;
+                }
             }
         }
-        catch (OutcomeUnknownException)
+        catch (Exception error) when (error is OutcomeUnknownException || unanswered is not null)
         {
             // Its memory may differ from what is stored, and the write may yet arrive.
             lease.GiveUp();
-            throw;
+            if (unanswered is null) throw;
+
+            // A refusal of the second copy says nothing about the first.
+            throw unanswered;
         }
         finally
         {

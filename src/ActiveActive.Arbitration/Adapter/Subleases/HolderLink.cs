@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -11,6 +12,8 @@ internal sealed partial class HolderLink(
     IOwnershipSteps ownership, GroupLocator locator, IReadOnlyList<GroupSublease> subleases, Lazy<SiloServices<IGuestService>> silos,
     ILogger logger) : IThreadPoolWorkItem
 {
+    private readonly string _nonce = RandomNumberGenerator.GetHexString(16, lowercase: true);
+    private long _writes;
     private bool _isQueued;
 
     /// <summary>How many holders have yet to hear that this silo runs none of their grains.</summary>
@@ -22,6 +25,9 @@ internal sealed partial class HolderLink(
                 return subleases.Count(sublease => sublease.Machine is { IsVacant: false, Own: null, Location: not null });
         }
     }
+
+    /// <summary>See <see cref="RecordRequest.WriteId"/>.</summary>
+    public OperationId NextWriteId() => OperationId.Parse($"{RecordRequest.WriteIdPrefix}{_nonce}{Interlocked.Increment(ref _writes):x}");
 
     /// <summary>Under the lock.</summary>
     public void OnFollowed(GroupSublease sublease, MonotonicTime now)

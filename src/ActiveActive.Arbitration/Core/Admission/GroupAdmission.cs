@@ -56,7 +56,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     /// <summary>Whether a grain is created here, which needs an <see cref="OnEnded"/>. If not, a relay takes its place.</summary>
     public bool TryActivate(SiloOwnership silo, GrainId grain, MonotonicTime now) =>
-        Begins((HolderIn(silo) is not null || TakesAsGuest(silo, grain, now)) && Departure?.IsWanted(grain) != false);
+        Begins((HolderIn(silo, now) is not null || TakesAsGuest(silo, grain, now)) && Departure?.IsWanted(grain) != false);
 
     /// <summary>Whether a reminder may fire. The group waits for <see cref="OnEnded"/>, or its next holder would fire it again.</summary>
     public bool TryBeginTick() => Begins(Departure is null);
@@ -65,9 +65,15 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     public Ruling Decide(SiloOwnership silo, MonotonicTime now, in CallFacts call, in ActivationFacts activation)
     {
+        // A suspended grain stays, however long it takes. Its callers are told once nobody is expected to serve it soon.
+        if (IsSuspended(silo, now, activation) && call.Caller != Caller.Nobody && Locate(silo, now) is { Holder: null } nowhere
+            && (!silo.HasOrExpectsLease(now) || call.Waited >= Stalls.Tolerance))
+            return new(RulingKind.Refuse, nowhere);
         if (activation.Sublease is (not SubleaseStanding.Lost and var standing, { } from))
             return UnderSublease(standing, from, call, activation);
-        if (HolderIn(silo) is not { } holder)
+        if (activation.Holder is { } own && IsSuspended(silo, now, activation))
+            return Paused(new(GroupWhereabouts.Here, silo.Self, own.Epoch), call);
+        if (HolderIn(silo, now) is not { } holder)
         {
             if (!activation.IsRelay || Residents is null) return Elsewhere(silo, now, call, activation);
             if (!call.IsToParticipant) Departure?.Offer(call);
@@ -81,7 +87,6 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         if (activation.Holder != holder) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
         if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, here);
         if (silo.Serves(group, now)) return Departure is { } departure ? During(departure, here, call, activation) : new(RulingKind.Serve);
-        if (now >= silo.LeaseDeadline) return Answer(call, RulingKind.Refuse, Locate(silo, now));
         return call.Waited < servingWait
             ? new(RulingKind.Wait, Patience: servingWait - call.Waited)
             : Answer(call, RulingKind.Refuse, here);
@@ -89,6 +94,10 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     private static Ruling Answer(in CallFacts call, RulingKind kind, GroupLocation location, ActivationFate fate = ActivationFate.Stays) =>
         new(call.Caller == Caller.Nobody ? RulingKind.Keep : kind, location, fate);
+
+    private static bool IsSuspended(SiloOwnership silo, MonotonicTime now, in ActivationFacts activation) =>
+        activation.Sublease?.Standing == SubleaseStanding.Paused
+        || (activation.Holder is { Phase: not HolderPhase.Closed } && now >= silo.LeaseDeadline);
 
     /// <summary>Work that began before a departure is finished here. Later work goes to the new owner, if it can.</summary>
     private static Ruling During(Departure departure, GroupLocation here, in CallFacts call, in ActivationFacts activation)
@@ -110,10 +119,13 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     private Ruling UnderSublease(SubleaseStanding standing, GroupLocation holder, in CallFacts call, in ActivationFacts activation)
     {
         if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, holder);
-        if (standing == SubleaseStanding.Valid)
-            return Departure is { } departure ? During(departure, holder, call, activation) : new(RulingKind.Serve);
+        if (standing != SubleaseStanding.Valid) return Paused(holder, call);
+        return Departure is { } departure ? During(departure, holder, call, activation) : new(RulingKind.Serve);
+    }
 
-        // It keeps its place in the queue, unless a gateway would take the silence for a lost call.
+    /// <summary>The call keeps its place in the queue, unless a gateway would take the silence for a lost call.</summary>
+    private Ruling Paused(GroupLocation holder, in CallFacts call)
+    {
         var left = call.Caller == Caller.Router ? servingWait - call.Waited : LookAgain;
         return left > TimeSpan.Zero ? new(RulingKind.Wait, Patience: left) : Answer(call, RulingKind.Redirect, holder);
     }
@@ -177,8 +189,8 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         _ => RulingKind.Refuse,
     };
 
-    private GroupHolder? HolderIn(SiloOwnership silo) =>
-        silo.Holders.GetValueOrDefault(group) is { Phase: not HolderPhase.Closed } holder ? holder : null;
+    private GroupHolder? HolderIn(SiloOwnership silo, MonotonicTime now) =>
+        silo.Holders.GetValueOrDefault(group) is { Phase: not HolderPhase.Closed } holder && silo.HasOrExpectsLease(now) ? holder : null;
 
     private bool Begins(bool isAdmitted)
     {

@@ -117,8 +117,8 @@ public sealed partial class GroupHolder
     /// <param name="upTo">The position.</param>
     public void OnCheckpointed(SiteId site, long upTo)
     {
-        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || !IsSentTo(_members[site]) || _members[site].Stage != JoinStage.None)
-            return;
+        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || IsSuspended) return;
+        if (!IsSentTo(_members[site]) || _members[site].Stage != JoinStage.None) return;
         Send(_members[site], new StoreRequest(++_nextRequest, StoreRequestKind.Trim, Epoch, Nonce)
         {
             StoreIncarnation = _members[site].Incarnation,
@@ -155,11 +155,9 @@ public sealed partial class GroupHolder
     public void Tick(MonotonicTime now, bool mayBeginCopy = true)
     {
         if (Phase == HolderPhase.Closed) return;
-        // A pause of this silo does not count as peer silence: their answers are waiting to be read.
-        var absence = now - _tickedAt - _timings.ResendEvery;
-        _tickedAt = now;
-        if (absence > TimeSpan.Zero)
-            foreach (var member in _members.Values) member.Excuse(absence);
+        FollowLease(now);
+        ExcuseAbsence(now);
+        if (IsSuspended) return;
         if (Phase == HolderPhase.Fencing)
         {
             if (now - _fencedAt >= _timings.ResendEvery) SendFence(now);
@@ -191,6 +189,7 @@ public sealed partial class GroupHolder
     public void OnReply(SiteId site, StoreRequest request, LogReply reply, MonotonicTime now)
     {
         if (Phase == HolderPhase.Closed) return;
+        FollowLease(now);
         var member = _members[site];
         if (reply.Status is LogStatus.LowerEpoch or LogStatus.OtherNonce)
         {
@@ -233,6 +232,7 @@ public sealed partial class GroupHolder
     public void OnSet(IReadOnlyList<InSyncMember> recorded, IReadOnlyList<IReadOnlyList<InSyncMember>> doubts, MonotonicTime now)
     {
         if (Phase == HolderPhase.Closed) return;
+        FollowLease(now);
         (_recorded, _doubts) = (recorded, doubts);
         _required = [.. doubts.Append(recorded).SelectMany(s => s).Distinct()];
         if (doubts.Count == 0)
@@ -254,7 +254,7 @@ public sealed partial class GroupHolder
     /// </summary>
     public IReadOnlyList<InSyncMember>? WantedSet(MonotonicTime now)
     {
-        if (Phase is HolderPhase.Fencing or HolderPhase.Closed) return null;
+        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || IsSuspended) return null;
         var silent = _recorded.Where(m => m.Site != _ownSite && IsGone(m, now)).ToArray();
         if (silent.Length > 0) return [.. _recorded.Except(silent)];
         if (_doubts.Count > 0 || Phase != HolderPhase.Serving) return null;
@@ -364,7 +364,7 @@ public sealed partial class GroupHolder
 
     private void Advance()
     {
-        if (Phase is HolderPhase.Fencing or HolderPhase.Closed) return;
+        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || IsSuspended) return;
         var reach = LeastOfRequired(static member => member.Confirmed);
         foreach (var member in _members.Values)
             if (member.IsAwaited && member.Confirmed < reach) reach = member.Confirmed;

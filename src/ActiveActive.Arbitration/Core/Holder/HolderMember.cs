@@ -101,12 +101,15 @@ internal sealed class HolderMember(SiteId site)
     }
 
     /// <summary>Discounts time in which we were not listening.</summary>
-    public void Excuse(TimeSpan absence)
+    public void Excuse(TimeSpan absence, MonotonicTime now)
     {
-        QuietSince += absence;
-        StageSince += absence;
-        _owesSince += absence;
-        if (WaitingSince is { } since) WaitingSince = since + absence;
+        QuietSince = Excused(QuietSince);
+        StageSince = Excused(StageSince);
+        _owesSince = Excused(_owesSince);
+        if (WaitingSince is { } waiting) WaitingSince = Excused(waiting);
+
+        // An answer may have been read since the absence ended.
+        MonotonicTime Excused(MonotonicTime since) => since + absence < now ? since + absence : now;
     }
 
     /// <summary>It has answered another group at that time. That puts off resends and its removal, up to a limit.</summary>

@@ -43,7 +43,7 @@ public enum CloseReason
     /// <summary>Not closed.</summary>
     None = 0,
 
-    /// <summary>The lease ran out before a renewal succeeded.</summary>
+    /// <summary>The silo has given up its lease without a handover. One that only runs out suspends the hold.</summary>
     LeaseLapsed = 1,
 
     /// <summary>The session was ended by a challenger.</summary>

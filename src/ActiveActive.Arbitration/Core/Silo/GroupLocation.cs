@@ -13,10 +13,10 @@ public sealed record GroupLocation(GroupWhereabouts Whereabouts, SiloIncarnation
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum GroupWhereabouts
 {
-    /// <summary>Held by this silo, inside its lease; it may still be recovering or already draining.</summary>
+    /// <summary>Held by this silo; it may be recovering, draining, or waiting for a late renewal.</summary>
     Here = 0,
 
-    /// <summary>Held by another silo whose session is alive.</summary>
+    /// <summary>Held by another silo whose session is alive, or which is still waited for.</summary>
     Elsewhere = 1,
 
     /// <summary>Held by nobody, or by a silo that shows no sign of life.</summary>

@@ -18,6 +18,12 @@ public sealed partial class SiloOwnership
     /// <summary>A probe of one of the site's stores has failed, other than by silence.</summary>
     internal void OnStoreRefused(int store) => _isUrgent |= _stores.OnRefused(store);
 
+    /// <summary>
+    /// Whether calls are worth keeping here. They are not in a site that has lost the others together with its lease: those take over.
+    /// </summary>
+    internal bool HasOrExpectsLease(MonotonicTime now) =>
+        now < _deadline || (now < _deadline + _timings.StallTolerance && HearsSitesOf(OtherSilos(_view.ListedAt)));
+
     /// <summary>Whether no silo of another site renews, and none is waited for.</summary>
     internal bool IsLost(SiteId site, MonotonicTime now) =>
         now < _deadline && !_view.Sessions.Any(session => session.Site == site && IsLiveOrStalled(session, now));
@@ -48,14 +54,18 @@ public sealed partial class SiloOwnership
             : overdue < _timings.StallTolerance && Evidence.Answers(session.Site);
     }
 
+    private bool HearsSitesOf(IEnumerable<SeenSession> silos) =>
+        Evidence is { } evidence
+        && silos.All(silo => silo.Site == _self.Site || !_members.Contains(silo.Site) || evidence.Answers(silo.Site));
+
     private bool IsReady(SeenSession session, MonotonicTime now) =>
         session.Record is { IsStarting: false, IsGivingUp: false } && now - session.SeenAt < RenewalSeenWithin;
 
     /// <summary>Without its links, a silo would drop the other sites' stores from the sets of the groups that it gets.</summary>
     private void NoteReadiness(MonotonicTime now)
     {
-        if (_isReady || Evidence is not { HasStarted: true } evidence || _view.ListedAt == MonotonicTime.Never) return;
-        _isReady = OtherSilos(now).All(other => other.Site == _self.Site || !_members.Contains(other.Site) || evidence.Answers(other.Site));
+        if (_isReady || Evidence is not { HasStarted: true } || _view.ListedAt == MonotonicTime.Never) return;
+        _isReady = HearsSitesOf(OtherSilos(now));
         _isUrgent |= _isReady;
     }
 }

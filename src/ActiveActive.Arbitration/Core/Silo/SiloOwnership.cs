@@ -99,10 +99,11 @@ public sealed partial class SiloOwnership
     /// <summary>Where a call for a group should go, as far as this silo knows.</summary>
     public GroupLocation Locate(GroupId group, MonotonicTime now)
     {
-        if (_holders.TryGetValue(group, out var holder) && holder.Phase != HolderPhase.Closed && now < _deadline)
+        if (_holders.TryGetValue(group, out var holder) && holder.Phase != HolderPhase.Closed && HasOrExpectsLease(now))
             return new(GroupWhereabouts.Here, _self, holder.Epoch);
         // A silo that has not heard from the arbiter for a whole lease cannot know who holds one.
-        if (now - _view.ListedAt >= _timings.ChallengerSpan) return new(GroupWhereabouts.ArbiterSilent, null, default);
+        if (now - _view.ListedAt >= _timings.ChallengerSpan && !HasOrExpectsLease(now))
+            return new(GroupWhereabouts.ArbiterSilent, null, default);
         if (_view.Find(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
         return record.Holder is { } other && other != _self && SessionOf(other) is { } session && IsLiveOrStalled(session, now)
             ? new(GroupWhereabouts.Elsewhere, other, record.Epoch)
@@ -161,7 +162,6 @@ public sealed partial class SiloOwnership
     public void Tick(MonotonicTime now)
     {
         if (HasEnded) return;
-        if (now >= _deadline) CloseAll(CloseReason.LeaseLapsed);
         TickHolders(now);
         TickRosters(now);
         ForgetClosed();
@@ -246,6 +246,7 @@ public sealed partial class SiloOwnership
         _hasSession = true;
         var deadline = plan.SentAt + _timings.HolderSpan;
         if (deadline > _deadline) _deadline = deadline;
+        foreach (var holder in _holders.Values) holder.LeaseDeadline = _deadline;
         foreach (var (group, record) in plan.Groups) _view.OnOwnWrite(group, record, revision, plan.SentAt);
         if (plan.Affinity is { } rule) _view.OnEntry(new(OwnershipKeys.Affinity, rule, revision), plan.SentAt);
         if (plan.SaysLeaving && HasSubleases && _leavingAt is null) (_leavingAt, _isHinted) = (revision, true);
@@ -299,7 +300,7 @@ public sealed partial class SiloOwnership
                 else holder.OnSet(record.InSync, DoubtsAbout(group), now);
             }
 
-            // An epoch is opened once. A lapsed or failed hold continues under a new one: the positions sent under the old are unknown.
+            // An epoch is opened once. A failed hold continues under a new one: the positions sent under the old are unknown.
             if (isOurs && !_isEnding && now < _deadline && record.Epoch > _opened.GetValueOrDefault(group) && _stores.CanServe(record))
                 Open(group, record, now);
         }
@@ -313,10 +314,11 @@ public sealed partial class SiloOwnership
         var holder = new GroupHolder(group, record.Epoch, _self.Nonce, _self.Site, _sites, record.InSync, _timings, now, _limits)
         {
             Belonging = _members,
+            LeaseDeadline = _deadline,
         };
         holder.OnSet(record.InSync, DoubtsAbout(group), now);
         _holders[group] = holder;
-        if (HasSubleases) _rosters[group] = new(holder, _timings, now);
+        if (HasSubleases) _rosters[group] = new(holder, _timings, now) { Evidence = Evidence };
         _output.Add(new HoldGroup(holder));
     }
 

@@ -15,6 +15,9 @@ internal class BookedActivation(Booking booking, bool isResident)
     /// <summary>That of the hold which has admitted it. It stays the same when the group is handed over.</summary>
     public FencingToken Token { get; set; }
 
+    /// <summary>Whether it has to stop its own work before another can start, and so is not suspended.</summary>
+    public bool EndsWithLease { get; set; }
+
     /// <summary>See <see cref="Grant.Contested"/>.</summary>
     public bool IsContested { get; set; }
 }

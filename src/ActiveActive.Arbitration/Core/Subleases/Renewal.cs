@@ -58,12 +58,12 @@ internal sealed record Grant([property: Id(0)] FencingToken Token, [property: Id
 [GenerateSerializer, Alias("aa.GrantKind")]
 internal enum GrantKind
 {
-    /// <summary>They stay, but start nothing: the hold is recovering, or is being handed over.</summary>
+    /// <summary>They stay, but start nothing: the hold is recovering, suspended or being handed over.</summary>
     Paused = 0,
 
     Open = 1,
 
-    /// <summary>The next holder has to take them before the last span is over.</summary>
+    /// <summary>The hold has ended, and the next may take them.</summary>
     HandedOver = 2,
 
     /// <summary>They end, as the hold has.</summary>

@@ -16,17 +16,23 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
     public const string Own = "";
 
     private readonly Dictionary<string, Guest> _guests = new(StringComparer.Ordinal);
-    private readonly Guest _own = new();
+    private readonly Guest _own = new(Own);
     private readonly Dictionary<GrainId, (Guest At, ActivationId Activation)> _grains = [];
     private readonly Dictionary<GrainId, int> _requests = [];
     private readonly Dictionary<GrainId, MonotonicTime> _contested = [];
 
-    /// <summary>The grains that this hold has admitted; null once no sublease of the last hold can be left.</summary>
+    /// <summary>The grains that this hold has admitted; null once no guest of the last hold is waited for.</summary>
     private HashSet<GrainId>? _seen = [];
     private int _contests;
+
+    /// <summary>When the hold was last without a lease. No guest is blamed for the time before.</summary>
+    private MonotonicTime _suspendedAt = MonotonicTime.Never;
     private (HolderPhase Phase, Departure? Recall, int Contests) _told;
 
     public GroupHolder Holder => holder;
+
+    /// <summary>Null if a silent guest cannot be told from a dead one. Guests are named by their addresses.</summary>
+    public ILivenessEvidence? Evidence { private get; init; }
 
     /// <summary>Set by a departure for which the guests' grains deactivate too.</summary>
     public Departure? Recall { get; set; }
@@ -42,6 +48,8 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
 
     public IEnumerable<GrainId> Waiting => _guests.Values.SelectMany(guest => guest.Waiting);
 
+    private TimeSpan Tolerance => Evidence?.MemberTolerance ?? TimeSpan.Zero;
+
     /// <summary>Whether no more guests are expected. No safety rests on it: one that misses an epoch loses its activations.</summary>
     public bool IsComplete(MonotonicTime now) => HasHeardAll || now - since >= 2 * timings.RenewEvery;
 
@@ -56,10 +64,11 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
     /// <returns>Whether it has grains that only a new epoch can free.</returns>
     public bool Tick(MonotonicTime now)
     {
-        if (now - since >= timings.Duration) _seen = null;
+        if (holder.IsSuspended) _suspendedAt = now;
+        if (WatchedSince(since, now) >= timings.Duration + Tolerance) _seen = null;
         foreach (var guest in _guests.Values)
             if (guest.Grains > 0 && IsSilent(guest, now)) return true;
-        return IsContested && now - _contested.Values.Min() >= timings.HolderSpan;
+        return IsContested && WatchedSince(_contested.Values.Min(), now) >= timings.HolderSpan;
     }
 
     /// <summary>The guests that should renew now, because their grant would be another one.</summary>
@@ -78,7 +87,7 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
     public Grant? Answer(string silo, Renewal renewal, MonotonicTime deadline, MonotonicTime now)
     {
         if (renewal.Epoch != holder.Epoch.Value) return null;
-        var guest = silo == Own ? _own : _guests.GetValueOrDefault(silo) ?? (_guests[silo] = new());
+        var guest = silo == Own ? _own : _guests.GetValueOrDefault(silo) ?? (_guests[silo] = new(silo));
         if (renewal.Number <= guest.Number) return null;
         (guest.Number, guest.HeardAt, guest.Waiting) = (renewal.Number, now, renewal.Waiting);
         foreach (var ended in renewal.Ended)
@@ -86,13 +95,13 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
         List<ActivationId> admitted = [], refused = [];
         foreach (var carried in renewal.Carried)
             if (!TryCarry(guest, carried)) refused.Add(carried.Activation);
-        foreach (var arriving in renewal.Arriving)
+        foreach (var arriving in now < deadline ? renewal.Arriving : [])
             if (Admit(guest, arriving, now) is { } isAdmitted) (isAdmitted ? admitted : refused).Add(arriving.Activation);
 
         var kind = holder.Phase switch
         {
-            HolderPhase.Closed => holder.Closed == CloseReason.HandedOver ? GrantKind.HandedOver : GrantKind.Lost,
-            HolderPhase.Serving when guest.Grains > 0 => GrantKind.Open,
+            HolderPhase.Closed => MayHaveLostWrites(holder.Closed) ? GrantKind.Lost : GrantKind.HandedOver,
+            HolderPhase.Serving when guest.Grains > 0 && now < deadline => GrantKind.Open,
             _ => GrantKind.Paused,
         };
         if (kind == GrantKind.Open) guest.LeasedUntil = deadline;
@@ -123,7 +132,14 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
         if (--_requests[booking.Grain] == 0) _requests.Remove(booking.Grain);
     }
 
-    private bool IsSilent(Guest guest, MonotonicTime now) => now - guest.HeardAt >= timings.HolderSpan;
+    private static bool MayHaveLostWrites(CloseReason reason) =>
+        reason is CloseReason.OwnStoreLost or CloseReason.Diverged or CloseReason.Unreadable or CloseReason.ArbiterForgot;
+
+    private TimeSpan WatchedSince(MonotonicTime time, MonotonicTime now) => now - (time > _suspendedAt ? time : _suspendedAt);
+
+    private bool IsSilent(Guest guest, MonotonicTime now) =>
+        now - guest.HeardAt >= timings.HolderSpan
+        && (WatchedSince(guest.HeardAt, now) >= timings.HolderSpan + Tolerance || Evidence?.IsDead(guest.Address) == true);
 
     private bool Has(GrainId grain, ActivationId activation) => _grains.TryGetValue(grain, out var found) && found.Activation == activation;
 
@@ -165,8 +181,10 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
         if (_contested.Remove(grain)) _contests++;
     }
 
-    private sealed class Guest
+    private sealed class Guest(string address)
     {
+        public string Address => address;
+
         public long Number { get; set; }
 
         public int Grains { get; set; }

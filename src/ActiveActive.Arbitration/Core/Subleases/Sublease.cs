@@ -15,6 +15,8 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     private FencingToken _granted;
     private Renewal? _sent;
     private MonotonicTime _sentAt = MonotonicTime.Never;
+    private SiloIncarnation? _incarnation;
+    private MonotonicTime? _expiredAt;
     private long _number;
     private int _admitted;
     private bool _isOpen;
@@ -29,7 +31,7 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     /// <summary>That hold, if it is this silo's. Then its phase and the silo's lease count, and not <see cref="ValidUntil"/>.</summary>
     public GroupHolder? Own { get; private set; }
 
-    /// <summary>When its activations are lost, unless a holder answers.</summary>
+    /// <summary>Until when no other activation of its grains can start. From then on they are suspended (S35).</summary>
     public MonotonicTime KeptUntil { get; private set; } = MonotonicTime.Never;
 
     public MonotonicTime ValidUntil => _isOpen && Own is null ? KeptUntil : MonotonicTime.Never;
@@ -75,6 +77,13 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     /// <summary>Lets an activation start nothing more. It stays on the roster until it ends.</summary>
     public void Lose(BookedActivation activation) => Change(activation, BookingState.Lost);
 
+    /// <summary>See <see cref="BookedActivation.EndsWithLease"/>.</summary>
+    public void BindToLease(BookedActivation activation)
+    {
+        activation.EndsWithLease = true;
+        _expiredAt = null;
+    }
+
     /// <summary>The holder has news.</summary>
     public void Hurry() => _isDue = true;
 
@@ -96,7 +105,10 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
             Lose(one => one.IsResident || (one.State == BookingState.Admitted && !isPassedOn));
         }
 
-        if (Own is null) Expire(now);
+        // A session also ends when the arbiter has lost data, after which an epoch says nothing about who has run a grain.
+        if (_incarnation != silo.Self || (silo.HasEnded && now >= KeptUntil)) LoseAdmitted();
+        _incarnation = silo.Self;
+        Expire(now);
         var roster = silo.RosterOf(group) is { Holder.Phase: not HolderPhase.Closed } open ? open : null;
         if (roster is null) FollowOther(silo, location);
         else FollowOwn(silo, roster, now);
@@ -217,7 +229,9 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     {
         if (now < KeptUntil) return;
         (_isOpen, Recall) = (false, null);
-        LoseAdmitted();
+        if (_expiredAt == KeptUntil) return;
+        _expiredAt = KeptUntil;
+        Lose(one => one.EndsWithLease);
     }
 
     private void LoseAdmitted()

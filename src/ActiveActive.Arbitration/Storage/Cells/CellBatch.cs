@@ -38,8 +38,8 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     public List<Action> Answers { get; } = [];
 
-    /// <summary>The first operation with an id that took effect; it names the entry.</summary>
-    public OperationId FirstApplied => _new.Count == 0 ? default : _new.Keys.First();
+    /// <summary>The first operation with an id that took effect, or else the last write of a guest; it names the entry.</summary>
+    public OperationId FirstApplied => _new.Count == 0 ? WriteId : _new.Keys.First();
 
     public int Taken { get; private set; }
 
@@ -51,6 +51,8 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
     /// <summary>The state so far as an object that nobody changes; null if there is none.</summary>
     public T? Shared { get; private set; }
+
+    private OperationId WriteId { get; set; }
 
     /// <exception cref="StateNotKeptException">The state that an earlier operation has returned would not round-trip unchanged.</exception>
     public void Take(StrongOperation<T> operation)
@@ -103,6 +105,7 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
 
         if (TooLarge(next) is { } refusal) return refusal;
         (_encoded, Shared, _hasChanged, _isDue) = (next, null, true, true);
+        WriteId = operation.WriteId;
         if (!operation.Id.IsNone) Remember(operation.Id, codec.Encode(true));
         Enclose(operation.Envelope);
         return null;

@@ -12,6 +12,9 @@ internal abstract class StrongOperation<T>(OperationId id)
     /// <summary>For an operation on the stored form: gets the current one and returns the next. Null for any other.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>? Stores { get; private init; }
 
+    /// <inheritdoc cref="RecordRequest.WriteId"/>
+    public OperationId WriteId { get; private init; }
+
     /// <summary>Whether it only has the cell's events stamped or removed.</summary>
     public bool IsTidying { get; private init; }
 
@@ -25,8 +28,9 @@ internal abstract class StrongOperation<T>(OperationId id)
     public abstract bool IsAbandoned { get; }
 
     /// <summary>Makes an operation on the stored form. It is always written.</summary>
-    public static StrongOperation<T, bool> Storing(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id = default) =>
-        new(id, static state => (state, true), changesInPlace: false) { Stores = store };
+    public static StrongOperation<T, bool> Storing(
+        Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, OperationId id = default, OperationId writeId = default) =>
+        new(id, static state => (state, true), changesInPlace: false) { Stores = store, WriteId = writeId };
 
     /// <summary>See <see cref="IsTidying"/>.</summary>
     public static StrongOperation<T, bool> Tidying() =>

@@ -28,9 +28,11 @@ internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainR
         if (request.Decided is var (attempt, isCommitted)) cell.ParticipantIfAny?.Learn(attempt, isCommitted);
         switch (request.Verb)
         {
+            case RecordVerb.Write when held.FindInherited(request.WriteId) is { } written:
+                return new(new(written, default), cell.Envelope.Receipts);
             case RecordVerb.Write:
                 await StoreAsync(cell, request.Envelope, pending =>
-                    Fits(request, cell, pending) ? request.Bytes : throw Stale(request, cell));
+                    Fits(request, cell, pending) ? request.Bytes : throw Stale(request, cell), request.WriteId);
                 break;
             case RecordVerb.Seed:
                 await SeedAsync(cell, request.Bytes);
@@ -95,7 +97,7 @@ internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainR
 
         // An entry that only drops events or repairs a store keeps the index in memory, but not once the cell is loaded again.
         return stored == given
-            || (_openedAt?.GetValueOrDefault(cell.Name) == committed.Index && stored?.Split('-')[^1] == given?.Split('-')[^1]);
+            || (_openedAt?.GetValueOrDefault(cell.Name) == committed.Index && StateRecord.DigestIn(stored) == StateRecord.DigestIn(given));
     }
 
     private byte[] Draft(RecordRequest prepare, StrongCell<Opaque> cell, ReadOnlyMemory<byte> stored)
@@ -120,10 +122,11 @@ internal sealed class HeldRecords(OwnershipEngine engine, HeldGroup held, GrainR
         }
     }
 
-    private Task<bool> StoreAsync(StrongCell<Opaque> cell, Envelope envelope, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> next)
+    private Task<bool> StoreAsync(
+        StrongCell<Opaque> cell, Envelope envelope, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> next, OperationId writeId = default)
     {
         RequireActive(cell.Name);
-        return cell.RunAsync(StrongOperation<Opaque>.Storing(next).With(envelope), CancellationToken.None);
+        return cell.RunAsync(StrongOperation<Opaque>.Storing(next, writeId: writeId).With(envelope), CancellationToken.None);
     }
 
     private async ValueTask<StrongCell<Opaque>> OpenAsync(string name, bool takesPart)

@@ -4,6 +4,8 @@ namespace ActiveActive.Arbitration;
 [GenerateSerializer, Immutable, Alias("aa.RecordRequest")]
 internal sealed record RecordRequest([property: Id(0)] RecordVerb Verb, [property: Id(1)] string Cell)
 {
+    public const string WriteIdPrefix = "aa.w/";
+
     [Id(2)]
     public ReadOnlyMemory<byte> Bytes { get; init; }
 
@@ -30,7 +32,24 @@ internal sealed record RecordRequest([property: Id(0)] RecordVerb Verb, [propert
     [Id(8)]
     public (Guid Attempt, bool IsCommitted)? Decided { get; init; }
 
+    /// <summary>Names a guest's write in the log, where the next holder finds it; none for any other request.</summary>
+    [Id(9)]
+    public OperationId WriteId { get; init; }
+
     public bool Writes => Verb is not (RecordVerb.Read or RecordVerb.Load);
+
+    /// <summary>Whether a second copy is refused or changes nothing, even at a holder that does not find the first in its log.</summary>
+    public bool IsRepeatable => Verb switch
+    {
+        RecordVerb.Write => Envelope.Events is [] || ReplacesOtherBytes,
+        var verb => verb != RecordVerb.Prepare,
+    };
+
+    private bool ReplacesOtherBytes => Replaces is { } digest
+        ? digest != StateRecord.DigestOf(Bytes)
+        : ETag != StateRecord.AnyETag && StateRecord.DigestIn(ETag) != StateRecord.DigestIn(new StateRecord(0, Bytes).ETag);
+
+    public static bool IsWriteId(OperationId operation) => operation.Value.StartsWith(WriteIdPrefix, StringComparison.Ordinal);
 }
 
 [GenerateSerializer, Alias("aa.RecordVerb")]

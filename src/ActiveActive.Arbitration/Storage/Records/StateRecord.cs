@@ -20,6 +20,9 @@ internal sealed record StateRecord([property: Id(0)] long Index, [property: Id(1
     public static string ETagOf(long index, ReadOnlySpan<byte> bytes) =>
         string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 4))}");
 
+    /// <summary>The part of an ETag that stands for the bytes; empty if there is no state.</summary>
+    public static string DigestIn(string? eTag) => eTag?.Split('-')[^1] ?? "";
+
     public static ulong DigestOf(ReadOnlyMemory<byte> bytes) => XxHash3.HashToUInt64(bytes.Span);
 
     /// <summary>A grain's key may contain the separator, so the state's name must not.</summary>

@@ -229,13 +229,14 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     }
 
     /// <summary>
-    /// Whether a hold is less than a lease old and worth waiting for. After a site has stopped, recovery takes until its store has left the
+    /// Whether a hold is young enough to be worth waiting for. After a site has stopped, recovery takes until its store has left the
     /// in-sync set.
     /// </summary>
     private bool IsArriving(HeldGroup held)
     {
         lock (engine.Gate)
-            return held.Holder.Phase <= HolderPhase.Serving && !held.IsClosed && engine.Now - held.Since < engine.Options.Timings.Duration
+            return held.Holder.Phase <= HolderPhase.Serving && !held.IsClosed
+                && engine.Now - held.Since < engine.Options.Timings.Duration + engine.Options.Timings.StallTolerance
                 && engine.LeaseRemaining > TimeSpan.Zero && engine.Options.ServingWait > TimeSpan.Zero;
     }
 

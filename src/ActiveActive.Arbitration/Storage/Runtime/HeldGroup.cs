@@ -16,10 +16,12 @@ internal sealed class HeldGroup : IDisposable
     private readonly Dictionary<string, StrongCell> _cells = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CellLoad> _loads = new(StringComparer.Ordinal);
     private readonly Dictionary<SiteId, TrimState> _trims = [];
+    private readonly Dictionary<OperationId, long> _inherited = [];
     private readonly TrimLag _lag = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile CancellationTokenSource _leased = new();
     private long _tailBytes;
     private volatile bool _isServing;
 
@@ -62,6 +64,9 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Cancelled when the hold ends. Any thread.</summary>
     public CancellationToken OwnershipLost { get; }
 
+    /// <summary>Cancelled when the hold ends or is suspended. One that goes on has a new token. Any thread.</summary>
+    public CancellationToken LeaseLost => _leased.Token;
+
     /// <summary>Whether the state machine serves the group; the lease is checked separately. Any thread.</summary>
     public bool IsServing => _isServing;
 
@@ -97,8 +102,12 @@ internal sealed class HeldGroup : IDisposable
     {
         (TailStart, Found) = (log.Base, log.Committed);
         Names.Begin(log.Base);
+        foreach (var entry in log.Entries.Where(e => RecordRequest.IsWriteId(e.Operation))) _inherited[entry.Operation] = entry.Sequence;
         foreach (var entry in log.Entries.Where(e => e.Sequence <= log.Committed)) Keep(entry);
     }
+
+    /// <summary>The log index of a guest's write that an earlier holder has left untrimmed. Any thread, once the hold is served.</summary>
+    public long? FindInherited(OperationId write) => _inherited.TryGetValue(write, out var index) ? index : null;
 
     /// <summary>Takes committed entries and completes their waiters.</summary>
     public void OnCommitted(IReadOnlyList<LogEntry> entries)
@@ -115,7 +124,9 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Makes the machine's phase visible to other threads. Called at the end of every step.</summary>
     public void Publish()
     {
-        var isServing = Holder.Phase == HolderPhase.Serving;
+        if (Holder.IsSuspended) _leased.CancelAsync().Ignore();
+        else if (_leased.IsCancellationRequested && !IsClosed) _leased = new();
+        var isServing = Holder is { Phase: HolderPhase.Serving, IsSuspended: false };
         if (isServing == _isServing) return;
         _isServing = isServing;
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
@@ -139,6 +150,7 @@ internal sealed class HeldGroup : IDisposable
     {
         _lost.Cancel();
         Dispose();
+        _leased.Cancel();
     }
 
     /// <summary>Its token stays usable.</summary>

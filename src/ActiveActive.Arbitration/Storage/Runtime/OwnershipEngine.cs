@@ -28,7 +28,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private SiloOwnership _ownership;
     private long _deadlineTicks = long.MinValue;
     private bool _isLeaving;
-    private bool _isStopped;
+    private volatile bool _isStopped;
     private string? _trouble;
 
     public OwnershipEngine(
@@ -109,6 +109,9 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         }
     }
 
+    /// <summary>Whether it takes no more steps.</summary>
+    public bool IsStopped => _isStopped;
+
     public GroupId GroupOf(GrainId grain) => Affinity.GroupOf(grain, Options.Groups);
 
     /// <summary>Whether a site follows the others now.</summary>
@@ -119,28 +122,6 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
 
     /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
     public bool Serves(HeldGroup held) => held.IsServing && Now.SinceStart.Ticks < Volatile.Read(ref _deadlineTicks);
-
-    /// <summary>Waits, for a short while, until a hold is served again.</summary>
-    /// <returns>Whether it is served now.</returns>
-    public async Task<bool> WaitAsync(HeldGroup held)
-    {
-        var began = Clock.GetTimestamp();
-        while (true)
-        {
-            var changed = held.Changed;
-            if (Serves(held)) return true;
-            var left = Options.ServingWait - Clock.GetElapsedTime(began);
-            if (held.IsClosed || left <= TimeSpan.Zero || Now.SinceStart.Ticks >= Volatile.Read(ref _deadlineTicks)) return false;
-            try
-            {
-                await changed.WaitAsync(left, Clock);
-            }
-            catch (TimeoutException)
-            {
-                return Serves(held);
-            }
-        }
-    }
 
     /// <summary>Lets time pass.</summary>
     public void Tick() => Step(now =>
@@ -235,6 +216,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         var deadline = _ownership.HasEnded ? long.MinValue : _ownership.LeaseDeadline.SinceStart.Ticks;
         if (deadline > _deadlineTicks && _held.Count > 0 && LeaseRemaining < Options.Timings.HolderSpan / 5) Metrics.RenewedLate();
         Volatile.Write(ref _deadlineTicks, deadline);
+        NoteSuspension();
         foreach (var held in _held.Values) held.Publish();
     }
 

@@ -1,0 +1,33 @@
+namespace ActiveActive.Protocol.Ownership;
+
+/// <content>
+/// A hold whose lease has lapsed is suspended (S35). To the stores it is a paused process: it sends nothing and acknowledges nothing. It
+/// goes on if its silo renews the same session, which every takeover would have ended.
+/// </content>
+public sealed partial class GroupHolder
+{
+    /// <summary>The end of its silo's lease; null for a holder whose host checks that itself.</summary>
+    internal MonotonicTime? LeaseDeadline { get; set; }
+
+    /// <summary>As of its last input.</summary>
+    internal bool IsSuspended { get; private set; }
+
+    private void FollowLease(MonotonicTime now)
+    {
+        IsSuspended = now >= LeaseDeadline;
+        if (!IsSuspended) return;
+
+        // A copy would go on by itself, into a store that an operator may be giving the group to.
+        foreach (var member in _members.Values)
+            if (member.Stage is JoinStage.Beginning or JoinStage.Copying) member.Leave(now, _timings.RejoinEvery, _nextRequest);
+    }
+
+    /// <summary>A pause of this silo does not count as peer silence: their answers are waiting to be read, or nothing was sent.</summary>
+    private void ExcuseAbsence(MonotonicTime now)
+    {
+        var absence = now - _tickedAt - (IsSuspended ? TimeSpan.Zero : _timings.ResendEvery);
+        _tickedAt = now;
+        if (absence <= TimeSpan.Zero) return;
+        foreach (var member in _members.Values) member.Excuse(absence, now);
+    }
+}
