@@ -35,6 +35,7 @@ public sealed class RollingUpdateTests : IDisposable
     [InlineData("9e86158", 1, "redis")]
     [InlineData("d78e04c", 1, "redis")]
     [InlineData("ef45450", 2, "a=postgres,b=redis")]
+    [InlineData("6f6b934", 2, "a=postgres,b=redis")]
     public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing(string release, int format, string stores)
     {
         if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
