@@ -17,6 +17,12 @@ internal sealed class ApplicationServer : IDisposable
 {
     private const int TcpUserTimeoutOnLinux = 18;
 
+    /// <summary>
+    /// What the handler says, with no inner exception, of a new connection that ended before it took any request. It has no code for
+    /// that. In other words than these, the outcome stays unknown.
+    /// </summary>
+    private const string EndedUnused = "An HTTP/2 connection could not be established";
+
     /// <summary>Well below Kestrel's 130 s, so that this end closes an idle connection.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
 
@@ -58,7 +64,9 @@ internal sealed class ApplicationServer : IDisposable
 
     /// <summary>Why a request that failed is known not to have been taken; null if it may have been.</summary>
     /// <remarks>The handler connects anew by itself only for a request that HTTP/2 has handed back, or that has no content.</remarks>
-    public static string? WhyNotSent(Exception error) => CauseOf(error)?.Message;
+    public static string? WhyNotSent(Exception error) =>
+        error is HttpRequestException { InnerException: null } && error.Message.StartsWith(EndedUnused, StringComparison.Ordinal)
+            ? "it ended a new connection before any request" : CauseOf(error)?.Message;
 
     /// <summary>Sends a request, and waits for the head of its response.</summary>
     /// <param name="request">The request; its address and version are set here.</param>
@@ -96,6 +104,16 @@ internal sealed class ApplicationServer : IDisposable
     private static NotConnectedException? CauseOf(Exception? error) =>
         error is null ? null : error as NotConnectedException ?? CauseOf(error.InnerException);
 
+    /// <summary>
+    /// The only sign that HTTP/2 has handed a request back is that the handler encodes its head again. From then on, only the next
+    /// connection decides whether it may have arrived.
+    /// </summary>
+    private static Encoding OnEncodingHead(HttpRequestMessage request, bool isHttp2)
+    {
+        if (isHttp2 && request.Content is KeptBody kept) kept.BeginAnew();
+        return Encoding.UTF8;
+    }
+
     private HttpMessageInvoker Pool(bool isHttp2) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false, UseProxy = false, UseCookies = false,
@@ -104,7 +122,8 @@ internal sealed class ApplicationServer : IDisposable
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests, KeepAlivePingDelay = ShortestPing,
         KeepAlivePingTimeout = _options.CallTimeout > ShortestPing ? _options.CallTimeout : ShortestPing,
         // As Kestrel reads and writes them here, so that the bytes stay the same.
-        RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8, ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
+        RequestHeaderEncodingSelector = (_, request) => OnEncodingHead(request, isHttp2),
+        ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         ConnectCallback = (_, cancellationToken) => ConnectAsync(isHttp2, cancellationToken),
     });
 
@@ -114,6 +133,7 @@ internal sealed class ApplicationServer : IDisposable
         // The handler connects for HTTP/2 requests one after the other: the hundredth would wait for a hundred timeouts.
         if (Volatile.Read(ref _timedOutAt) is not 0 and var timedOutAt && _time.GetElapsedTime(timedOutAt) < SameTimeout)
             throw new NotConnectedException(TooLate, null);
+        var begun = _time.GetTimestamp();
         using var limit = new CancellationTokenSource(_options.AttemptTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -124,7 +144,8 @@ internal sealed class ApplicationServer : IDisposable
             if (!isHttp2) WatchForLostHost(socket);
             var plain = isHttp2 ? new ReadToTheEnd(socket) : new NetworkStream(socket, ownsSocket: true);
             if (Address.Url.Scheme != Uri.UriSchemeHttps) return plain;
-            var secure = new SslStream(plain);
+            var secure = isHttp2
+                ? new Http2Opening(plain, (step, token) => FinishConnectingAsync(begun, step, token)) : new SslStream(plain);
             opened = secure;
             await secure.AuthenticateAsClientAsync(Handshake(isHttp2), either.Token);
             return !isHttp2 || secure.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2
@@ -134,15 +155,36 @@ internal sealed class ApplicationServer : IDisposable
         {
             opened.Dispose();
             if (error is NotConnectedException || cancellationToken.IsCancellationRequested) throw;
-            if (error is OperationCanceledException) Volatile.Write(ref _timedOutAt, _time.GetTimestamp());
-            throw new NotConnectedException(error switch
-            {
-                OperationCanceledException => TooLate,
-                AuthenticationException => "the TLS handshake failed: it must serve https, with a certificate from Tls:AuthorityFile that "
-                    + $"has the name {CertificateNames.RolePrefix}silo or {CertificateNames.RolePrefix}client",
-                _ => error.Message,
-            }, error);
+            throw NoteFailure(error);
         }
+    }
+
+    /// <summary>Runs a step of connecting that the handler sets off, in the time that the earlier ones have left.</summary>
+    private async Task FinishConnectingAsync(long begun, Func<CancellationToken, Task> step, CancellationToken cancellationToken)
+    {
+        var left = _options.AttemptTimeout - _time.GetElapsedTime(begun);
+        using var limit = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        try
+        {
+            await step(either.Token);
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw NoteFailure(error);
+        }
+    }
+
+    private NotConnectedException NoteFailure(Exception error)
+    {
+        if (error is OperationCanceledException) Volatile.Write(ref _timedOutAt, _time.GetTimestamp());
+        return new NotConnectedException(error switch
+        {
+            OperationCanceledException => TooLate,
+            AuthenticationException => "the TLS handshake failed: it must serve https, with a certificate from Tls:AuthorityFile that "
+                + $"has the name {CertificateNames.RolePrefix}silo or {CertificateNames.RolePrefix}client",
+            _ => error.Message,
+        }, error);
     }
 
     private SslClientAuthenticationOptions Handshake(bool isHttp2)

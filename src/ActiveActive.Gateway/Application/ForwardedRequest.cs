@@ -38,7 +38,7 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
             Arrivals++;
             bool? isAnswered = null;
             var why = "";
-            var readsBefore = kept?.Reads;
+            kept?.BeginAnew();
             try
             {
                 var response = await server.SendAsync(request, target, needsOwnConnection, cancellationToken);
@@ -50,7 +50,7 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
             {
                 var notSent = ApplicationServer.WhyNotSent(error);
                 // A pooled connection may have ended just as it was taken. No head leaves before its content has been asked for.
-                if (notSent is not null || (kept is not null && kept.Reads == readsBefore)) Arrivals--;
+                if (notSent is not null || kept is { IsAskedFor: false }) Arrivals--;
                 // An upload may have been broken off by its sender, and a reset stream concerns one request.
                 if (notSent is not null || (body is not null && error.InnerException is not HttpProtocolException)) isAnswered = false;
                 why = notSent ?? error.GetBaseException().Message;
@@ -76,35 +76,5 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
             foreach (var (name, values) in streamed.Headers.NonValidated) kept.Headers.TryAddWithoutValidation(name, values);
         request.Content = kept;
         return kept;
-    }
-
-    private sealed class KeptBody(byte[] body) : HttpContent
-    {
-        private int _reads;
-
-        /// <summary>How often the handler has begun to send it.</summary>
-        public int Reads => Volatile.Read(ref _reads);
-
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
-            SerializeToStreamAsync(stream, context, CancellationToken.None);
-
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
-        {
-            Interlocked.Increment(ref _reads);
-            try
-            {
-                await stream.WriteAsync(body, cancellationToken);
-            }
-            catch (Exception error) when (error is IOException or ObjectDisposedException)
-            {
-                // Waiting for the response fails too, and only that failure says whether the server has handed the request back.
-            }
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = body.Length;
-            return true;
-        }
     }
 }
