@@ -10,6 +10,9 @@ internal static class Stalls
 /// <summary>A channel to another site, whose calls outlast a stall of their connection.</summary>
 internal interface IStalledCalls
 {
+    /// <summary>Whether its connection has lately fallen silent without closing, and there is no other yet.</summary>
+    bool IsStalled { get; }
+
     /// <summary>Fails the calls on silent connections now: the site is gone, and not slow.</summary>
     void Abandon();
 }

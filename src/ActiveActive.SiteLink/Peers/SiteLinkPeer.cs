@@ -23,6 +23,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
     private volatile ClientSession? _current;
     private TaskCompletionSource _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _abandoned = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Task _stall = Task.CompletedTask;
     private string _lastError = "no endpoint has answered yet";
     private long _connections;
     private Task? _running;
@@ -60,6 +61,8 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
     }
 
     public SiteId Site { get; }
+
+    public bool IsStalled => _current is null && !_stall.IsCompleted;
 
     public SiteLinkPeerStatus Status
     {
@@ -269,7 +272,9 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
     private async Task ReleaseAtEndAsync(ClientSession session)
     {
         var reason = await session.Unusable.ConfigureAwait(false);
-        var abandoned = Volatile.Read(ref _abandoned).Task;
+        var stall = session.Ended.IsCompleted
+            ? Task.CompletedTask
+            : _stall = Task.WhenAny(Volatile.Read(ref _abandoned).Task, Task.Delay(Stalls.Tolerance, _context.Time, _stopped.Token));
         TakeOutOfUse(session);
         // Else it had been replaced.
         if (session.WasLost)
@@ -280,8 +285,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
         }
 
         // The calls in flight on a silent connection are still answered if its silo was only slow (S34).
-        Task over = Task.WhenAny(session.DrainAsync(reason, Stalls.Tolerance), abandoned);
-        await over.WaitAsync(_stopped.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(session.DrainAsync(reason, Timeout.InfiniteTimeSpan), stall).ConfigureAwait(false);
         session.End(reason);
         await session.DisposeAsync().ConfigureAwait(false);
     }

@@ -183,7 +183,8 @@ internal sealed partial class ServerSession
     /// <summary>Drops a silent caller. Counts local ticks, so a pause of this process is not blamed on the peer.</summary>
     private async Task WatchAsync()
     {
-        var ticksAllowed = (int)Math.Ceiling((_context.Options.KeepAliveTimeout + Stalls.Tolerance) / _context.Options.KeepAliveInterval) + 1;
+        var tolerated = _context.Options.KeepAliveTimeout + Stalls.Tolerance;
+        var ticksAllowed = (int)Math.Ceiling(tolerated / _context.Options.KeepAliveInterval) + 1;
         var (silent, seen) = (0, 0);
         using var timer = new PeriodicTimer(_context.Options.KeepAliveInterval, Time);
         try

@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.SiteLink;
 using static ActiveActive.Tests.SiteLink.LinkHost;
 
@@ -34,6 +35,21 @@ public sealed class StalledCallTests
     }
 
     [Fact]
+    public async Task Call_OfTheApplicationDuringAStall_WaitsForTheNextConnection()
+    {
+        await using var pair = await LinkPair.StartAsync(services: s => s.Add(_handler));
+        var first = await StallAsync(pair, seconds: 4);
+        var call = new LinkQueue(new(1 << 20, Long, TimeProvider.System)).CallAsync(pair.Peer, "test", [1], Long).AsTask();
+
+        pair.Answering.Faults.HealAll();
+        await first.WaitAsync(Limit);
+
+        // The pause before the next attempt to connect.
+        await pair.Clock.PassUntilAsync(pair.Peer.WaitForConnectionAsync(), TimeSpan.FromMilliseconds(100));
+        await call.WaitAsync(Limit);
+    }
+
+    [Fact]
     public void KeepAlive_ThisProcessHasStalled_WatchesAgainFirst()
     {
         var keepAlive = new KeepAlive(TimeSpan.FromSeconds(3), frequency: 1);
@@ -43,13 +59,13 @@ public sealed class StalledCallTests
             ((long[])[1, 10, 11, 12, 13]).Select(second => keepAlive.Tick(second, received: 0, out _)).ToArray());
     }
 
-    /// <returns>A call whose answer has been held up for ten seconds.</returns>
-    private async Task<Task> StallAsync(LinkPair pair)
+    /// <returns>A call whose answer has been held up for so long.</returns>
+    private async Task<Task> StallAsync(LinkPair pair, int seconds = 10)
     {
         pair.Answering.Faults.Inject(new(A, SiteLinkDirection.Outgoing, true, TimeSpan.Zero, Long));
         var call = pair.Peer.CallAsync("test", new byte[1], Long).AsTask();
         await _handler.Entered.Task.WaitAsync(Limit);
-        for (var second = 0; second < 10; second++) pair.Clock.Advance(TimeSpan.FromSeconds(1));
+        for (var second = 0; second < seconds; second++) pair.Clock.Advance(TimeSpan.FromSeconds(1));
         await pair.Dialling.Events.WaitAsync<SiteLinkEvent.Disconnected>();
         return call;
     }

@@ -3,7 +3,9 @@ using ActiveActive.SiteLink;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Makes the application's calls on the site link. While that is full they wait in order, as in Orleans. Thread-safe.</summary>
+/// <summary>
+/// Makes the application's calls on the site link. While that is full or stalled they wait in order, as in Orleans. Thread-safe.
+/// </summary>
 internal sealed class LinkQueue(WaitingWork bounds)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
@@ -31,8 +33,14 @@ internal sealed class LinkQueue(WaitingWork bounds)
                 if (full.Error != SiteLinkError.Overloaded)
                     await Task.Delay(RedirectedCalls.PauseAfter(refusals + 3), bounds.Time, cancellationToken).ConfigureAwait(false);
             }
+            catch (SiteLinkException away) when (away.Outcome == CallOutcome.NotApplied && refusals == 0 && IsStalled(peer))
+            {
+                // The next round waits in line.
+            }
         }
     }
+
+    private static bool IsStalled(ISiteLinkPeer peer) => peer is IStalledCalls { IsStalled: true };
 
     private static bool IsFull(Exception? error) =>
         error is SiteLinkException { Slug: ErrorSlugs.Overloaded, Outcome: CallOutcome.NotApplied };
@@ -48,6 +56,8 @@ internal sealed class LinkQueue(WaitingWork bounds)
             var reserve = call.Limit / 10;
             isFirst = await line.WaitAsync(TimeSpan.FromTicks(Math.Max(0, (Left() - reserve).Ticks)), cancellationToken)
                 .ConfigureAwait(false);
+            while (isFirst && IsStalled(call.Peer) && Left() > 2 * reserve)
+                await Task.Delay(10 * Pause, bounds.Time, cancellationToken).ConfigureAwait(false);
             while (isFirst && Left() is var left && left > reserve)
             {
                 var answer = call.Peer.CallAsync(call.Handler, call.Payload, left, cancellationToken).AsTask();
