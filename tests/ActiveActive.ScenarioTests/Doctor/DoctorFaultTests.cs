@@ -117,6 +117,16 @@ public sealed class DoctorFaultTests
         world.Sites.A.Memory.World.Arbiter.OnCall = _ => ArbiterFault.LoseRequest;
 
         await world.FindingAsync("ArbiterAway", "ArbiterUnanswered");
+    }
+
+    /// <summary>F12.</summary>
+    [Fact]
+    public async Task Group_ThatEndsWithItsStore_IsNoted()
+    {
+        await using var world = await Examined.StartAsync();
+
+        world.Sites.A.LoseStore();
+
         await world.NoteAsync("GroupsLost");
     }
 

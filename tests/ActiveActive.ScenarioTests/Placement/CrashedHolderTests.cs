@@ -47,7 +47,7 @@ public sealed class CrashedHolderTests
     }
 
     /// <summary>In place of waiting for a lease of minutes.</summary>
-    private static Task EndSessionAsync(VolatileArbiter arbiter, string key) => Until.AnswerAsync(
+    private static Task<bool> EndSessionAsync(VolatileArbiter arbiter, string key) => Until.AnswerAsync(
         "the dead holder's session to end",
         async () =>
         {

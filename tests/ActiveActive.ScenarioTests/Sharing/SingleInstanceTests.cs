@@ -50,7 +50,7 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
         await lost.WaitAsync();
     }
 
-    /// <summary>A process that was paused finds its lease over before its own state machine has ended the hold.</summary>
+    /// <summary>A process that was paused finds its lease over before its own state machine has suspended the hold.</summary>
     [Fact]
     public async Task Lease_HasRunOutUnnoticed_AdmitsNoCallAndNoTick()
     {
@@ -72,11 +72,12 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
             Assert.False(activation.IsReady);
             Assert.Throws<ArbiterUnreachableException>(() => grain.GetFencingToken());
             ticking = filter.Invoke((IIncomingGrainCallContext)late);
+            Assert.Equal((true, false), (inTime.HasRun, late.HasRun));
         }
 
+        // S35: nobody has taken over, so the tick runs after the next renewal.
         await ticking.WaitAsync(LastResort.Limit);
-        Assert.Equal((true, false), (inTime.HasRun, late.HasRun));
-        await grain.GrainContext.Deactivated.WaitAsync(LastResort.Limit);
+        Assert.Equal((true, true), (activation.IsReady, late.HasRun));
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class SuspensionTests
         sites.Sites.A.Memory.Arbiter.OnCall = null;
 
         Assert.Equal(["1", "1"], await Task.WhenAll(calls));
-        Assert.Equal([1, 1], before.Select(grain => grain.Page.State.Count));
+        Assert.Equal(["True", "True"], await Task.WhenAll(scripts.Select((script, silo) => script.ReadAsync(g => g == before[silo]))));
         Assert.Equal("True", await grains.Script<Owned>("resident").ReadAsync(g => g == resident));
         Assert.Equal("False", await grains.Script<Owned>("bound").ReadAsync(g => g.Sheet.OwnershipLost.IsCancellationRequested));
     }

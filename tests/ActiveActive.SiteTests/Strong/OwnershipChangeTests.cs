@@ -74,7 +74,7 @@ public sealed class OwnershipChangeTests
         Assert.False(world["a-2"].Engine.Serves(held));
         var writer = new CellWriter(world["a-2"].Engine, held, StoredCell.None("x"));
         Assert.Null(await writer.CommitAsync(OperationId.Parse("late"), new("x", [], [], default)));
-        await told.Task.WaitAsync(Limit); // the refusals are the clock's; the notice follows with the silo's next look at it
+        await told.Task.WaitAsync(Limit); // the refusals are the clock's; the notice follows from a store's fence
         // S3: anything it had still sent would have been fenced.
         var late = new StoreRequest(
             1, StoreRequestKind.Append, new Epoch(held.Token.Epoch), held.Token.Nonce)
@@ -141,7 +141,7 @@ public sealed class OwnershipChangeTests
         await grain.AddAsync(1, default).WaitAsync(Limit);
 
         world.Arbiter.OnCall = _ => ArbiterFault.Refuse;
-        await world.UntilAsync("nobody serves", () => world.Silos.All(s => s.Engine.FindHeld(world.GroupOf(key)) is null), recorded: false);
+        await Until.TrueAsync("nobody to serve", () => world.ServerOf(world.GroupOf(key)) is null);
         var refusal = await Assert.ThrowsAnyAsync<ActiveActiveException>(() => grain.AddAsync(1, default).WaitAsync(Limit));
         Assert.Equal(CallOutcome.NotApplied, refusal.Outcome);
 

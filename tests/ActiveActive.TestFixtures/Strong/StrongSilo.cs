@@ -68,7 +68,7 @@ internal sealed class StrongSilo : IAsyncDisposable
             silo.Configure<ClusterMembershipOptions>(o =>
             {
                 // A silo that dies here marks itself dead in the table. One wrongly declared dead would exit this process.
-                o.ProbeTimeout = o.MaxProbeTimeout = TimeSpan.FromSeconds(20);
+                o.MaxProbeTimeout = TimeSpan.FromSeconds(20);
                 o.DefunctSiloExpiration = TimeSpan.FromMinutes(5);
             });
             silo.UseStrongState(world.Configure);

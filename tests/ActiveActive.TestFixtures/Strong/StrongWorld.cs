@@ -231,8 +231,7 @@ internal sealed class StrongWorld : IAsyncDisposable
     /// <summary>Waits for a condition, checking it on every ownership change.</summary>
     /// <param name="what">For the failure.</param>
     /// <param name="holds">The condition.</param>
-    /// <param name="recorded">Whether the arbiter can be asked for the failure's sake.</param>
-    public async Task UntilAsync(string what, Func<bool> holds, bool recorded = true)
+    public async Task UntilAsync(string what, Func<bool> holds)
     {
         using var limit = new CancellationTokenSource(Limit);
         while (true)
@@ -245,9 +244,8 @@ internal sealed class StrongWorld : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail(!recorded
-                    ? $"never came to be: {what}"
-                    : $"never came to be: {what}; groups: "
+                Assert.Fail(
+                    $"never came to be: {what}; groups: "
                     + $"{string.Join(", ", Groups.Select(g => $"{g} {Record(g)} served by {ServerOf(g)?.Name ?? "nobody"}"))}"
                     + $"{Environment.NewLine}{Log}");
             }
@@ -290,6 +288,7 @@ internal sealed class StrongWorld : IAsyncDisposable
         ArbiterElection = TimeSpan.FromMilliseconds(500),
         Margin = TimeSpan.FromMilliseconds(200),
         StoreFreshness = TimeSpan.FromSeconds(2),
+        StallTolerance = TimeSpan.FromSeconds(2),
         SiteGrace = siteGrace,
         PeerSilence = peerSilence,
         RejoinEvery = TimeSpan.FromMilliseconds(200),

@@ -122,7 +122,13 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     /// <returns>False if it never will be.</returns>
     public async Task<bool> WhenValidAsync()
     {
-        while (!IsValid && !IsLost) await Task.Delay(Engine.Options.TickEvery, Engine.Clock);
+        while (!IsValid && !IsLost)
+        {
+            // Every timer of the silo may be waiting here. Only the engine's stop is not signalled.
+            var changed = Sublease.Changed;
+            if (!IsValid && !IsLost) await changed.WaitAsync(5 * LookAgain, Engine.Clock).ConfigureAwait(InTurn);
+        }
+
         return !IsLost;
     }
 

@@ -1,11 +1,13 @@
 namespace ActiveActive.Protocol.Ownership;
 
 /// <content>
-/// A hold whose lease has lapsed is suspended (S35). To the stores it is a paused process: it sends nothing and acknowledges nothing. It
-/// goes on if its silo renews the same session, which every takeover would have ended.
+/// A hold whose lease has lapsed is suspended (S35). It sends no entry and acknowledges none. It goes on if
+/// its silo renews the same session, which every takeover would have ended.
 /// </content>
 public sealed partial class GroupHolder
 {
+    private MonotonicTime _askedAt = MonotonicTime.Never;
+
     /// <summary>The end of its silo's lease; null for a holder whose host checks that itself.</summary>
     internal MonotonicTime? LeaseDeadline { get; set; }
 
@@ -20,6 +22,18 @@ public sealed partial class GroupHolder
         // A copy would go on by itself, into a store that an operator may be giving the group to.
         foreach (var member in _members.Values)
             if (member.Stage is JoinStage.Beginning or JoinStage.Copying) member.Leave(now, _timings.RejoinEvery, _nextRequest);
+    }
+
+    /// <summary>
+    /// Without the arbiter, only a store's fence tells of a takeover. Until then the suspended grains would keep their callers from the
+    /// new holder (F8).
+    /// </summary>
+    private void AskForFence(MonotonicTime now)
+    {
+        if (Phase is not (HolderPhase.Serving or HolderPhase.Draining) || now - _askedAt < _timings.RenewEvery) return;
+        _askedAt = now;
+        foreach (var member in _members.Values.Where(one => one.Stage == JoinStage.None && IsSentTo(one)))
+            Send(member, AppendTo(member, member.Sent) with { After = member.Confirmed });
     }
 
     /// <summary>A pause of this silo does not count as peer silence: their answers are waiting to be read, or nothing was sent.</summary>

@@ -157,7 +157,12 @@ public sealed partial class GroupHolder
         if (Phase == HolderPhase.Closed) return;
         FollowLease(now);
         ExcuseAbsence(now);
-        if (IsSuspended) return;
+        if (IsSuspended)
+        {
+            AskForFence(now);
+            return;
+        }
+
         if (Phase == HolderPhase.Fencing)
         {
             if (now - _fencedAt >= _timings.ResendEvery) SendFence(now);
@@ -196,7 +201,7 @@ public sealed partial class GroupHolder
             // A joiner recruited by another holder answers the same, and that holder's epoch is later: this one is deposed anyway.
             _isDeposed = true;
             // A handover's successor may be faster than the arbiter's answer, which alone says where waiting calls go (S12).
-            if (Phase != HolderPhase.Draining || Committed < Last) Close(CloseReason.Fenced);
+            if (Phase != HolderPhase.Draining || Committed < Last || IsSuspended) Close(CloseReason.Fenced);
             return;
         }
 

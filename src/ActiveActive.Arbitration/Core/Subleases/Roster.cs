@@ -56,9 +56,10 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
     /// <summary>Whether a guest may start a call. If so, no other hold may begin before this silo's lease is over.</summary>
     public bool IsSubleased(MonotonicTime now) => _guests.Values.Any(guest => now < guest.LeasedUntil);
 
-    /// <summary>The activations that a recall waits for.</summary>
-    public int CountAtGuests(MonotonicTime now) =>
-        _guests.Values.Where(guest => !IsSilent(guest, now)).Sum(guest => guest.Grains) + (IsComplete(now) ? 0 : 1);
+    /// <summary>The activations that a recall waits for. None once the hold is over: its guests then report to the next one.</summary>
+    public int CountAtGuests(MonotonicTime now) => holder.Phase == HolderPhase.Closed
+        ? 0
+        : _guests.Values.Where(guest => !IsSilent(guest, now)).Sum(guest => guest.Grains) + (IsComplete(now) ? 0 : 1);
 
     /// <summary>Lets time pass.</summary>
     /// <returns>Whether it has grains that only a new epoch can free.</returns>

@@ -159,7 +159,7 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
         (_granted, _isOpen) = (grant.Token, grant.Kind == GrantKind.Open);
         Apply(grant);
         if (Own is not null) return;
-        if (grant.Kind is GrantKind.Open or GrantKind.Paused)
+        if (grant is { Kind: GrantKind.Open or GrantKind.Paused, Span.Ticks: > 0 })
             (KeptUntil, Recall) = (_sentAt + grant.Span, grant.RecalledSince is null ? null : grant);
 
         // A handover waits to hear that this silo has paused.
