@@ -66,7 +66,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#ownershipleasenearlyover
               summary: 'Silo a-1 renewed its lease just before expiry 4 times'
-              description: The arbiter is slow or the silo is pausing. Any later and the silo would have lost all its groups.
+              description: The arbiter is slow or the silo is pausing. Calls wait whenever its lease lapses.
       - eval_time: 3m
         alertname: OwnershipMachineFailed
         exp_alerts:

@@ -62,7 +62,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#ownershipleasenearlyover
           summary: 'Silo {{ $labels.instance }} renewed its lease just before expiry {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: The arbiter is slow or the silo is pausing. Any later and the silo would have lost all its groups.
+          description: The arbiter is slow or the silo is pausing. Calls wait whenever its lease lapses.
 
       - alert: OwnershipChangesOften
         expr: sum by (site) (increase(activeactive_strong_closed_total{reason!="HandedOver"}[10m])) > 20

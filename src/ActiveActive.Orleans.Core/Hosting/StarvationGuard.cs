@@ -87,7 +87,9 @@ internal sealed partial class StarvationGuard(ILogger<StarvationGuard> logger) :
 
         // A minimum that the application has set meanwhile stays.
         if (MinThreads == raised) MinThreads = before;
-        if (!_stopped.Task.IsCompleted) LogStarved(logger, raised);
+
+        // On this thread, a logger that throws would end the process.
+        if (raised > before) Task.Run(() => LogStarved(logger, raised)).Ignore();
     }
 
     /// <summary>Yields <see cref="ThreadsNeeded"/> at each look, until the silo has ended.</summary>

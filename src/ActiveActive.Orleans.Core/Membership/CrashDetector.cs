@@ -10,7 +10,7 @@ namespace ActiveActive.Silo;
 internal sealed partial class CrashDetector(IServiceProvider services, TimeProvider time, ILogger<CrashDetector> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stopping = new();

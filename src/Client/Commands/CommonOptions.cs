@@ -47,7 +47,7 @@ internal sealed class CommonOptions
     };
     private readonly Option<bool> _json = new("--json") { Description = "print JSON instead of text", Recursive = true };
     private readonly Option<GivenTime?> _timeout =
-        Durations.Option("--timeout", "total timeout for a call, including retries", ("1ms", "1h"), "15s").ForSubcommands();
+        Durations.Option("--timeout", "total timeout for a call, including retries", ("1ms", "1h"), "30s").ForSubcommands();
     private readonly Func<string, string?> _environment;
 
     /// <summary>Looks up an environment variable.</summary>

@@ -196,8 +196,8 @@ public sealed class ShopHttpClientOptions
     /// <summary>The gateways, in the order in which they are tried; at least one.</summary>
     public required IReadOnlyList<GatewayAddress> Gateways { get; init; }
 
-    /// <summary>Total timeout of a call, including retries and pauses: more than zero, default 15 s.</summary>
-    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);
+    /// <summary>Total timeout of a call, including retries and pauses: more than zero, default 30 s.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>Timeout of one attempt: more than zero, default 5 s. At most <see cref="Timeout"/>.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(5);

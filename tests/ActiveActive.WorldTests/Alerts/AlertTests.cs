@@ -37,16 +37,16 @@ public sealed class AlertTests
         { Findings = ["SiteUnreached"] },
         new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe")
         { Findings = ["NotPowerSafe", "StoreMisconfigured"] },
-        new("the arbiter is silent", LoseArbiterAsync, "OwnershipChangesOften", "OwnershipGroupsUnowned", "OwnershipWritesRefused")
-        { Findings = ["ArbiterAway", "ArbiterUnanswered", "GroupsLost", "CallsFail"] },
+        new("the arbiter is silent", LoseArbiterAsync, "OwnershipGroupsUnowned", "OwnershipWritesRefused")
+        { Findings = ["ArbiterAway", "ArbiterUnanswered", "CallsFail"] },
         new("the hub is silent for long", KeepWritingAsync, "HubNotWritten")
         { Findings = ["HubNotWritten"] },
         new("the hub is back", HealHubAsync, "ReplicationLagHigh"),
         new("the hub has lost its events", EraseHubAsync, "ReplicationEventsMissing", "ReplicationStateNotReceived")
         { Findings = ["EventsMissing", "StateMissing"] },
         new("a store is silent", LoseStoreAsync,
-            "StoreTakesNoWrites", "TrafficSiteNotServing", "TrafficOutcomesUnknown", "OwnershipGroupsInOneStore")
-        { Findings = ["StoreUnwell"] },
+            "StoreTakesNoWrites", "TrafficSiteNotServing", "TrafficOutcomesUnknown", "OwnershipGroupsInOneStore", "OwnershipChangesOften")
+        { Findings = ["StoreUnwell", "GroupsLost"] },
         new("a store damages what it holds", DamageAsync, "ReplicationDifferedSilently", "HubEventsRefusedForLong")
         { Findings = ["StateDamaged", "HubBlocked"] },
         new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake")

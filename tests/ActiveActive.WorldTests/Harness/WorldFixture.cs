@@ -11,16 +11,8 @@ public abstract class WorldFixture(string profile) : IAsyncLifetime
     /// <summary>How long gateways wait for an answer before they say that the outcome is not known.</summary>
     internal static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// Tests break silos and ask whether others were lost, and make calls that may not fail: a busy machine is not to take any of them.
-    /// What falls silent is noticed later than by default, which no test minds.
-    /// </summary>
-    internal static readonly string[] Patience =
-    [
-        "--silo-setting", "Membership:ProbeTimeout=00:00:03", "--silo-setting", "Store:CommandTimeout=00:00:10",
-        "--silo-setting", "Silo:ResponseTimeout=00:00:30", "--gateway-setting", $"Gateway:AttemptTimeout={AttemptTimeout:c}",
-        "--gateway-setting", "Gateway:CallTimeout=00:00:20",
-    ];
+    /// <summary>On a busy machine, a slow read must not go to the other site.</summary>
+    internal static readonly string[] Patience = ["--gateway-setting", $"Gateway:AttemptTimeout={AttemptTimeout:c}"];
 
     private readonly string _folder = TestFolder.CreateForWorld();
     private LauncherProcess? _launcher;

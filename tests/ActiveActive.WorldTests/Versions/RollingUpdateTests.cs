@@ -19,6 +19,13 @@ public sealed class RollingUpdateTests : IDisposable
     /// <summary>Calls that each site's callers make while it has silos of both versions.</summary>
     private const int Enough = 50;
 
+    /// <summary>On their defaults, releases up to 0.2.0 take a busy machine for a failure.</summary>
+    private static readonly string[] Patience =
+    [
+        "--silo-setting", "Membership:ProbeTimeout=00:00:03", "--silo-setting", "Store:CommandTimeout=00:00:10",
+        "--silo-setting", "Silo:ResponseTimeout=00:00:30", "--gateway-setting", "Gateway:CallTimeout=00:00:20", .. WorldFixture.Patience,
+    ];
+
     private readonly string _folder = TestFolder.CreateForWorld();
     private ChosenPrograms _programs;
 
@@ -45,7 +52,7 @@ public sealed class RollingUpdateTests : IDisposable
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
             ["--profile", WorldOptions.Services, "--silos", "2", "--store", stores, .. _programs.Options,
-                "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
+                "--gateway-setting", "Gateway:BusyLimit=1", .. Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         using var enough = new CancellationTokenSource();
         await using var a = Shoppers(access, "a", "b");
@@ -78,7 +85,7 @@ public sealed class RollingUpdateTests : IDisposable
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Embedded, "--silos", "2", .. _programs.Options, .. WorldFixture.Patience]);
+            ["--profile", WorldOptions.Embedded, "--silos", "2", .. _programs.Options, .. Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         await using var voters = new Voters(access);
         int Changed() => access.World.Silos.Count(silo => File.ReadAllText(Path.Combine(launcher.Data, "logs", $"{silo.Name}.log"))
@@ -110,7 +117,7 @@ public sealed class RollingUpdateTests : IDisposable
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
             ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options,
-                "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
+                "--gateway-setting", "Gateway:BusyLimit=1", .. Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         using var enough = new CancellationTokenSource();
         await using var a = Shoppers(access, "a", "b");
@@ -158,7 +165,7 @@ public sealed class RollingUpdateTests : IDisposable
         _programs.Choose(first);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options, .. WorldFixture.Patience]);
+            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options, .. Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         var writers = new Writers(access);
         await writers.WriteAsync("before", 10);

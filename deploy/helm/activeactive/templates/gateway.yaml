@@ -57,6 +57,7 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 5
             timeoutSeconds: 5
+            failureThreshold: 4
           livenessProbe:
             httpGet: { path: /healthz, port: http, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 10

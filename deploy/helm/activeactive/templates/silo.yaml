@@ -67,6 +67,7 @@ spec:
             httpGet: { path: /readyz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
             periodSeconds: 5
             timeoutSeconds: 5
+            failureThreshold: 4
           # Restarts a silo that hangs for a minute. Its peers will have replaced it long before.
           livenessProbe:
             httpGet: { path: /healthz, port: operations, scheme: {{ include "activeactive.scheme" $ | upper }} }
