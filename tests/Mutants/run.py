@@ -27,6 +27,16 @@ class Mutant(NamedTuple):
 
 
 MUTANTS = [
+    Mutant("S34-judges-right-after-its-own-stall", "TakeOver_ByASiloThatWasStalled", f"{STRONG}/Core/Silo/SiloOwnership.cs",
+           "plan.SentAt >= _deadline", "!MUTANT && CODE"),
+    Mutant("S35-acknowledges-while-suspended", "Hold_ItsSessionWasEndedMeanwhile", f"{STRONG}/Core/Holder/GroupHolder.Suspension.cs",
+           "now >= LeaseDeadline", "!MUTANT && CODE"),
+    Mutant("S35-keeps-the-token-of-a-suspended-grain", "Grains_ArbiterIsAwayForMore", f"{STRONG}/Core/Subleases/Sublease.cs",
+           "one.EndsWithLease", "!MUTANT && CODE"),
+    Mutant("S35-misses-a-logged-write", "Write_OfAGuestWhoseHolderDies", f"{STRONG}/Storage/Runtime/HeldGroup.cs",
+           "RecordRequest.IsWriteId(e.Operation)", "!MUTANT && CODE"),
+    Mutant("S35-repeats-events", "Write_ThatOnlyAddsEvents", f"{STRONG}/Storage/Records/RecordRequest.cs",
+           "Envelope.Events is []", "MUTANT || CODE"),
     Mutant("G11-keeps-a-lost-sites-writes-to-itself", "Write_ThatReachedOneSurvivor", f"{REPLICATED}/AntiEntropy/AntiEntropyAgent.cs",
            "round > care.Round", "!MUTANT && CODE"),
     Mutant("G3-redis-hub-reads-past-a-hole", "Stream_WithAHole", "src/ActiveActive.Redis/Hub/RedisHubReader.cs",

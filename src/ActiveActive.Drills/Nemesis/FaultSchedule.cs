@@ -16,11 +16,14 @@ public static class FaultSchedule
     /// <summary>Shorter runs have no time for their targets to recover: recovery is awaited after the run.</summary>
     private static readonly TimeSpan LongRun = TimeSpan.FromSeconds(30);
 
+    /// <summary>In shorter runs, waiting for a silent silo to be voted out would leave no room for the other kinds.</summary>
+    private static readonly TimeSpan Campaign = TimeSpan.FromSeconds(90);
+
     private static readonly Recipe[] Recipes =
     [
         new(FaultArea.Silo, FaultKinds.Kill, 0, 0, 8),
-        new(FaultArea.Silo, FaultKinds.Pause, 2, 12, 8),
-        new(FaultArea.Silo, FaultKinds.Stall, 2, 8, 8),
+        new(FaultArea.Silo, FaultKinds.Pause, 2, 12, 8) { MostInCampaign = 30 },
+        new(FaultArea.Silo, FaultKinds.Stall, 2, 8, 8) { MostInCampaign = 30 },
         new(FaultArea.Gateway, FaultKinds.Kill, 0, 0, 5),
         new(FaultArea.Hub, FaultKinds.Kill, 0, 0, 4),
         new(FaultArea.Hub, FaultKinds.Pause, 1, 6, 2),
@@ -58,7 +61,8 @@ public static class FaultSchedule
         ArgumentNullException.ThrowIfNull(targets);
         ArgumentOutOfRangeException.ThrowIfLessThan(length, TimeSpan.FromSeconds(5));
         var random = new Random(seed);
-        var recipes = Recipes.Where(r => areas?.Contains(r.Area) ?? true).Where(r => r.TargetsIn(targets).Count > 0).ToArray();
+        var recipes = Recipes.Where(r => areas?.Contains(r.Area) ?? true).Where(r => r.TargetsIn(targets).Count > 0)
+            .Select(r => length >= Campaign && r.MostInCampaign is { } most ? r with { Most = most } : r).ToArray();
         var planned = new List<PlannedFault>();
         var bag = new List<Recipe>();
         for (var at = Quiet; at < length && recipes.Length > 0; at += Between(random, ShortestGap, LongestGap))
@@ -104,6 +108,8 @@ public static class FaultSchedule
         private const int MostDelay = 400;
 
         public bool OneWay { get; init; }
+
+        public double? MostInCampaign { get; init; }
 
         /// <summary>Its effect: one of the recipes with that effect is enough per round. Null if no other has it.</summary>
         public string? Either { get; init; }

@@ -140,6 +140,21 @@ public sealed class StrongSimulationTests
         }
     }
 
+    [Fact]
+    public void Run_CopiesBreakOffOrGroupsReturn_BreaksNoInvariant()
+    {
+        for (var seed = 1; seed <= 15; seed++)
+        {
+            Assert.Null(StrongSimulation.Run(LossyCopies(seed, Mutant.None)).Violation);
+            Assert.Null(StrongSimulation.Run(GroupsReturn(seed, Mutant.None)).Violation);
+        }
+    }
+
+    private static StrongOptions LossyCopies(int seed, Mutant mutant) => WithCells(seed, mutant) with { HasLossyCopies = true };
+
+    /// <summary>With several stores, a silo loses groups and takes them again while it keeps its lease.</summary>
+    private static StrongOptions GroupsReturn(int seed, Mutant mutant) => new(seed, mutant) { HasGrains = true, Stores = 2, Groups = 4 };
+
     private static StrongOptions WithGuests(int seed, Mutant mutant) => new(seed, mutant) { HasGuests = true, SilosPerSite = 3 };
 
     private static StrongOptions WithCells(int seed, Mutant mutant) => new(seed, mutant) { HasCells = true, Groups = 1 };
@@ -209,6 +224,8 @@ public sealed class StrongSimulationTests
                 Mutant.NoFence => Sleepy(seed, mutant),
                 Mutant.TakeOverUnasked => new StrongOptions(seed, mutant) { TakeOversByHand = true },
                 Mutant.TakeOverKeepsThirdSiteUnasked => new StrongOptions(seed, mutant) { Sites = 3 },
+                Mutant.CursorPassesUnansweredPart => LossyCopies(seed, mutant),
+                Mutant.ActivationOutlivesHold => GroupsReturn(seed, mutant),
                 Mutant.SlowIsDead => WithGuests(seed, mutant) with { OnlyStalls = true },
                 >= Mutant.SubleaseOutlastsLease => WithGuests(seed, mutant),
                 >= Mutant.ActivationOutlivesHold => new StrongOptions(seed, mutant) { HasGrains = true },

@@ -134,8 +134,9 @@ internal sealed class SimulatedCopy(StrongSimulation simulation, CellHost host, 
     private Task<T> CallAsync<T>(SimulatedStore store, Action<Action<T>> ask)
     {
         var (done, here, there) = (new TaskCompletionSource<T>(), host.Silo.Site.Value, store.Site.Value);
+        var loss = simulation.Options.HasLossyCopies ? 0.15 : 0.02 * (simulation.Options.Seed % 2);
         // A copy of a few cells would be over before any write or fault could meet it.
-        if (store == _source || !_world.Mishap(0.02 * (simulation.Options.Seed % 2))) Send(_world.Mishap(0.3) ? _world.Between(0, 200) : 0);
+        if (store == _source || !_world.Mishap(loss)) Send(_world.Mishap(0.3) ? _world.Between(0, 200) : 0);
         if (store == _joiner && _world.Mishap(0.2)) Send(_world.Between(0, 2_000));
         _world.At(
             (long)(simulation.Timings.JoinTimeout / 4).TotalMicroseconds, () => host.Silo.Run(() =>

@@ -307,6 +307,11 @@ internal sealed class SimulatedSilo
         if ((_diesWithinWrite && !IsAlive) || hosted.Cells?.Take(output) == true) return;
         switch (output)
         {
+            case SendToStore late when _simulation.Options.OnlyHoldersSleep && _pauseAfterSend > 0 && _world.Chance(0.3):
+                // The pause falls between the look at the lease and the socket, where only the store's fence can stop the write.
+                _world.At(_pauseAfterSend, () => Send(hosted, late));
+                FallAsleep();
+                break;
             case SendToStore send:
                 Send(hosted, send);
                 if (_world.Chance(0.3)) FallAsleep();

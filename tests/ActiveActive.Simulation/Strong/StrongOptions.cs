@@ -47,6 +47,9 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// <summary>F3: the only fault is that holders pause mid-write for longer than their lease, then continue the write.</summary>
     public bool OnlyHoldersSleep { get; init; }
 
+    /// <summary>Many calls to a store that joins are lost, so that copies break off and resume.</summary>
+    public bool HasLossyCopies { get; init; }
+
     /// <summary>
     /// Instead of the clients' numbers, groups have the product's cells, patches, records and copies; and operators force takeovers.
     /// </summary>

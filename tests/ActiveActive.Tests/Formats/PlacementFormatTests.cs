@@ -27,7 +27,17 @@ public sealed class PlacementFormatTests
     public void Request_OfAGuest_IsAsCaptured() => Holds(
         "guest-request",
         new GuestRequest(new(1), Voter, Resumes: true, new(RecordVerb.Prepare, "cell") { Replaces = 5, Prepares = (Id, 6) }),
-        read => $"{read.Group} {read.From} {read.Resumes} {read.Request.Verb} {read.Request.Replaces} {read.Request.Prepares}");
+        read => $"{read.Group} {read.From} {read.Resumes} {read.Request.Verb} {read.Request.Replaces} {read.Request.Prepares}",
+        version: 2); // the first had no WriteId
+
+    [Fact]
+    public void Session_OfASiloThatIsWaitedFor_IsAsCaptured()
+    {
+        var session = new SessionRecord("n1", 12, false) { Address = "10.0.0.1:11111@7", IsStarting = true, IsGivingUp = true };
+
+        Capture.Holds(
+            "arbiter-session-patient", 1, OwnershipRecords.Encode(session), bytes => OwnershipRecords.DecodeSession(bytes), session);
+    }
 
     [Fact]
     public void Answer_ToAGuest_IsAsCaptured() => Holds(
@@ -44,10 +54,11 @@ public sealed class PlacementFormatTests
             "site-classes", [new("a-1", new(classes, []))], read => $"{read[0].Name} {read[0].Find(Voter.Grain.Type)!.ActivationsOf()}");
     }
 
-    private static void Holds<T>(string format, T message, Func<T, string> meaning)
+    private static void Holds<T>(string format, T message, Func<T, string> meaning, int version = 1)
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var messages = services.GetRequiredService<Serializer<T>>();
-        Capture.Holds(format, 1, messages.SerializeToArray(message), bytes => meaning(messages.Deserialize(bytes)!), meaning(message));
+        Capture.Holds(
+            format, version, messages.SerializeToArray(message), bytes => meaning(messages.Deserialize(bytes)!), meaning(message));
     }
 }

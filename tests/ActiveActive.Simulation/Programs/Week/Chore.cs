@@ -5,19 +5,32 @@ namespace ActiveActive.Simulation.Programs;
 /// <summary>A statement of a week: the week itself, one of its days, or work that is under way on that day.</summary>
 /// <param name="Kind">Which.</param>
 /// <param name="Grains">How many grains get work, all at once.</param>
-/// <param name="Pieces">How many pieces each gets.</param>
+/// <param name="Pieces">How many pieces each gets; for a stall, its seconds.</param>
 /// <param name="Bytes">The size of their states.</param>
 [GenerateSerializer, Immutable, Alias("simulation.Chore")]
 public sealed record Chore(
     [property: Id(0)] ChoreKind Kind, [property: Id(1)] int Grains = 0, [property: Id(2)] int Pieces = 1, [property: Id(3)] int Bytes = 0)
 {
-    /// <summary>The week of a seed. It has every kind of day once; a deploy and a lost site are not undone, so they come last.</summary>
+    internal bool IsStall => Kind is > ChoreKind.Stall and < ChoreKind.Fields;
+
+    /// <summary>
+    /// The week of a seed. It has every kind of day, and stalls of each part alone and of all together. A deploy and a lost site are not
+    /// undone, so they come last.
+    /// </summary>
     public static Tree<Chore> Week(int seed, IReadOnlyCollection<ChoreKind> without)
     {
         var random = new Random(seed);
         ChoreKind[] days = [ChoreKind.Calm, ChoreKind.Join, ChoreKind.StopSilo, ChoreKind.Restart, ChoreKind.HandOver, ChoreKind.StopSite];
         random.Shuffle(days);
-        return new(new(ChoreKind.Week), [.. days.Append(ChoreKind.Deploy).Append(ChoreKind.LoseSite).Except(without).Select(Day)]);
+        ChoreKind[] parts = [.. Enum.GetValues<ChoreKind>().Except(without).Where(kind => new Chore(kind).IsStall)];
+        ChoreKind[][] stalls = without.Contains(ChoreKind.Stall) ? [] : [.. parts.Select(part => new[] { part }), parts];
+        ChoreKind[] last = [ChoreKind.Deploy, ChoreKind.LoseSite];
+        return new(
+            new(ChoreKind.Week), [.. days.Except(without).Select(Day), .. stalls.Select(StallDay), .. last.Except(without).Select(Day)]);
+
+        Tree<Chore> StallDay(ChoreKind[] stalled) => new(
+            new(ChoreKind.Stall),
+            [.. Day(ChoreKind.Stall).Children, .. stalled.Select(part => new Tree<Chore>(new(part, Pieces: random.Next(1, 11)), []))]);
 
         Tree<Chore> Day(ChoreKind day)
         {
@@ -31,12 +44,13 @@ public sealed record Chore(
     }
 
     /// <inheritdoc/>
-    public override string ToString() => Grains == 0 ? $"{Kind}" : $"{Kind}: {Grains} grains of {Bytes} bytes, {Pieces} each";
+    public override string ToString() =>
+        IsStall ? $"{Kind}: {Pieces} s" : Grains == 0 ? $"{Kind}" : $"{Kind}: {Grains} grains of {Bytes} bytes, {Pieces} each";
 
     private static ChoreKind[] OnlyOn(ChoreKind day) => day switch
     {
         ChoreKind.Calm => [ChoreKind.Placed],
-        ChoreKind.Join => [ChoreKind.Fields],
+        ChoreKind.Join or ChoreKind.Stall => [ChoreKind.Fields],
         ChoreKind.Deploy => [ChoreKind.NewClass, ChoreKind.NewVersion],
         _ => [],
     };
@@ -80,6 +94,24 @@ public enum ChoreKind
 
     /// <summary>The silos of one site get the next <see cref="Release"/>, one after the other.</summary>
     Deploy,
+
+    /// <summary>Nothing dies, but some of the following parts stand still for up to 10 s.</summary>
+    Stall,
+
+    /// <summary>One silo reaches neither its neighbour nor the arbiter.</summary>
+    SlowSilo,
+
+    /// <summary>A store.</summary>
+    SlowStore,
+
+    /// <summary>The arbiter.</summary>
+    SlowArbiter,
+
+    /// <summary>The link between the sites.</summary>
+    SlowLink,
+
+    /// <summary>The thread pool, in which 40 work items block.</summary>
+    SlowThreads,
 
     /// <summary>Changes that are never saved.</summary>
     Fields,

@@ -16,6 +16,9 @@ internal interface IWeekVenue : IAsyncDisposable
     /// <summary>Does to the silos what the day is named after.</summary>
     Task DisturbAsync(ChoreKind day);
 
+    /// <summary>Stalls a part until a task has ended, if the venue has that part.</summary>
+    Task StallAsync(Chore stall, Task over);
+
     /// <summary>What the day has harmed besides its work; null if nothing.</summary>
     string? HarmOf(ChoreKind day);
 }

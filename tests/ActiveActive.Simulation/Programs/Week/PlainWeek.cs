@@ -18,6 +18,7 @@ internal sealed class PlainWeek : IWeekVenue
     private readonly Meetings _meetings = new();
     private readonly List<IHost> _silos = [];
     private IPEndPoint? _primary;
+    private volatile Task _storeStall = Task.CompletedTask;
     private int _release = 1;
 
     public IClusterClient Front => _silos[0].Services.GetRequiredService<IClusterClient>();
@@ -44,6 +45,13 @@ internal sealed class PlainWeek : IWeekVenue
         if (day is ChoreKind.Join or ChoreKind.Restart or ChoreKind.StopSite) await JoinAsync();
     }
 
+    public Task StallAsync(Chore stall, Task over)
+    {
+        if (stall.Kind == ChoreKind.SlowSilo) SiloStall.Begin(_silos[^1].Services, stall);
+        if (stall.Kind == ChoreKind.SlowStore) _storeStall = over;
+        return over;
+    }
+
     public string? HarmOf(ChoreKind day) => null;
 
     public async ValueTask DisposeAsync()
@@ -67,28 +75,29 @@ internal sealed class PlainWeek : IWeekVenue
         _primary ??= new(IPAddress.Loopback, port);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddSingleton(_meetings)
-            .AddGrainStorage("Default", (services, _) => new Database(_rows, services.GetRequiredService<Serializer>()));
+            .AddGrainStorage("Default", (services, _) => new Database(_rows, () => _storeStall, services.GetRequiredService<Serializer>()));
 
         // A silo that is voted out would end this process.
-        builder.UseOrleans(silo => new Release(_release).AddTo(silo).UseLocalhostClustering(port, gatewayPort: 0, _primary)
+        builder.UseOrleans(silo => new Release(_release).AddTo(silo).AllowStalls().UseLocalhostClustering(port, gatewayPort: 0, _primary)
             .UseInMemoryReminderService().Configure<ClusterMembershipOptions>(membership => membership.LivenessEnabled = false));
         _silos.Add(builder.Build());
         await _silos[^1].StartAsync();
     }
 
     /// <summary>Orleans' memory storage would end with a silo.</summary>
-    private sealed class Database(ConcurrentDictionary<GrainId, byte[]> rows, Serializer serializer) : IGrainStorage
+    private sealed class Database(ConcurrentDictionary<GrainId, byte[]> rows, Func<Task> stall, Serializer serializer) : IGrainStorage
     {
-        public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+        public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
         {
+            await stall();
             grainState.RecordExists = rows.TryGetValue(grainId, out var row);
             grainState.State = row is null ? Activator.CreateInstance<T>() : serializer.Deserialize<T>(row)!;
-            return Task.CompletedTask;
         }
 
         public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
         {
             await Task.Yield();
+            await stall();
             rows[grainId] = serializer.SerializeToArray(grainState.State);
         }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Simulation.Judging;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.SiteLink;
@@ -16,6 +17,8 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
 
     private const int Spare = 1;
     private long _setChanges;
+    private volatile Task _arbiterStall = Task.CompletedTask;
+    private volatile Task _siloStall = Task.CompletedTask;
 
     public IClusterClient Front => sites.B.Services.GetRequiredService<IClusterClient>();
 
@@ -46,7 +49,7 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
             silo =>
             {
                 new Release(silo.Configuration[nameof(Release)] is null ? 1 : 2).AddTo(silo).AddMemoryGrainStorageAsDefault()
-                    .Services.AddSingleton(meetings);
+                    .AllowStalls().Services.AddSingleton(meetings);
                 silo.Configure<StrongStateOptions>(o => o.Timings = new()
                 {
                     Duration = o.Timings.Duration, PeerSilence = o.Timings.PeerSilence, RebalanceAfter = TimeSpan.FromSeconds(1),
@@ -64,7 +67,7 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
         await (day == ChoreKind.Join ? sites.A.StopSiloAsync(Spare) : sites.A.StartAsync());
         await SpreadAsync(group => day == ChoreKind.Deploy || group % 2 == 0);
         if (day == ChoreKind.Deploy) await UpdateAsync(Spare);
-        if (day is ChoreKind.StopSilo or ChoreKind.Restart) await WhenSpareHoldsAsync();
+        if (day is ChoreKind.StopSilo or ChoreKind.Restart or ChoreKind.Stall) await WhenSpareHoldsAsync();
         _setChanges = Owners.Sum(group => group.InSyncVersion);
         if (day == ChoreKind.LoseSite) await sites.A.KillAsync();
 
@@ -84,8 +87,39 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
         if (day == ChoreKind.Deploy) await UpdateAsync(0);
     }
 
+    public async Task StallAsync(Chore stall, Task over)
+    {
+        var session = OwnershipKeys.Session(sites.A.Id, $"a-{Spare + 1}");
+        sites.A.Memory.Arbiter.OnCall = commit =>
+            !_arbiterStall.IsCompleted || (!_siloStall.IsCompleted && commit?.Writes[0].Key == session)
+                ? ArbiterFault.LoseRequest
+                : ArbiterFault.None;
+        switch (stall.Kind)
+        {
+            case ChoreKind.SlowArbiter:
+                _arbiterStall = over;
+                break;
+            case ChoreKind.SlowSilo:
+                _siloStall = over;
+                SiloStall.Begin(sites.A.ServicesOf(Spare), stall);
+                break;
+            case ChoreKind.SlowStore:
+                // The store runs one call at a time.
+                await sites.A.Memory.Store.CallAsync(nameof(stall), sites.A.Memory.Store.Run, _ => over.Wait(Timeout.Infinite));
+                break;
+            case ChoreKind.SlowLink:
+                // Whatever is sent meanwhile arrives at the end.
+                for (var watch = Stopwatch.StartNew(); !over.IsCompleted; await Task.Delay(100))
+                    sites.Delay(TimeSpan.FromSeconds(Math.Max(0, stall.Pieces - watch.Elapsed.TotalSeconds)));
+                sites.Delay(TimeSpan.FromMilliseconds(1));
+                break;
+        }
+
+        await over;
+    }
+
     public string? HarmOf(ChoreKind day) =>
-        day is ChoreKind.StopSite or ChoreKind.LoseSite || Owners.Sum(group => group.InSyncVersion) == _setChanges
+        day is ChoreKind.StopSite or ChoreKind.LoseSite or ChoreKind.Stall || Owners.Sum(group => group.InSyncVersion) == _setChanges
             ? null
             : "a healthy store leaves the in-sync set";
 

@@ -37,7 +37,7 @@ public sealed class WeekJudge(JudgeOptions options, params IReadOnlyCollection<C
     public ValueTask DisposeAsync() => default;
 
     internal static Command CreateCommand() => JudgeCommand.Create<Chore, ChoreKind>(
-        "week", "Bursts and work that nobody awaits, while silos join and stop. Each program takes minutes.",
+        "week", "Bursts and work that nobody awaits, while silos join, stop and stall. Each program takes minutes.",
         "Days and work that the weeks do not have.", (options, without) => Task.FromResult<IJudge<Chore>>(new WeekJudge(options, without)));
 
     /// <summary>One line for each kind of fault.</summary>

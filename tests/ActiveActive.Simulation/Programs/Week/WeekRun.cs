@@ -24,7 +24,7 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
                     .Select(grain => new Job($"{name}.{i}/{grain}", kind, chore.Value, IsHashed: grain % 2 == 1)))];
             try
             {
-                await RunDayAsync(kind, jobs);
+                await RunDayAsync(kind, jobs, day.Children.Select(chore => chore.Value).Where(chore => chore.IsStall));
                 if (venue.HarmOf(kind) is { } harm) _faults[name] = new($"{kind}: {harm}", name);
             }
             catch (Exception error)
@@ -37,17 +37,27 @@ internal sealed class WeekRun(IWeekVenue venue, TimeSpan patience)
         return _faults;
     }
 
-    private async Task RunDayAsync(ChoreKind day, Job[] jobs)
+    private async Task RunDayAsync(ChoreKind day, Job[] jobs, IEnumerable<Chore> stalls)
     {
         var stopping = await venue.BeginAsync(day);
 
         // What is kept in memory has to be there first. All other work races with what happens to the silos.
         var isKept = jobs.ToLookup(job => job.Chore.Kind is ChoreKind.Saves or ChoreKind.Workers or ChoreKind.Fields);
         await StartAllAsync(isKept[true]);
-        await Task.WhenAll(StartAllAsync(isKept[false]), venue.DisturbAsync(day));
+        await Task.WhenAll([StartAllAsync(isKept[false]), venue.DisturbAsync(day), .. stalls.Select(StallAsync)]);
         await CountAsync(jobs);
 
         Task StartAllAsync(IEnumerable<Job> some) => Task.WhenAll(some.Select(job => WatchAsync(job, StartAsync(job, stopping))));
+    }
+
+    private Task StallAsync(Chore stall)
+    {
+        // On a thread of its own, since a timer would wait for the pool.
+        var length = TimeSpan.FromSeconds(stall.Pieces);
+        var over = Task.Factory.StartNew(() => Thread.Sleep(length), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        return stall.Kind == ChoreKind.SlowThreads
+            ? Task.WhenAll(Enumerable.Range(0, 40).Select(_ => Task.Run(() => ((IAsyncResult)over).AsyncWaitHandle.WaitOne())))
+            : venue.StallAsync(stall, over);
     }
 
     private Task StartAsync(Job job, IGrainFactory? stopping)
