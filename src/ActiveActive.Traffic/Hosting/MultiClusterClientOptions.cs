@@ -46,7 +46,7 @@ public sealed class MultiClusterClientOptions
     /// <summary>
     /// Overall timeout of a call; it cuts the last attempt short. Default 30 s; at least <see cref="AttemptTimeout"/>, at most 10 min.
     /// </summary>
-    /// <remarks>Must be one attempt longer than a cluster takes to evict a frozen silo (about 18 s), or idempotent calls give up
+    /// <remarks>Must be one attempt longer than a cluster takes to evict a frozen silo (about 20 s), or idempotent calls give up
     /// just before they would succeed.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
