@@ -60,9 +60,11 @@ internal sealed class MovingOut(Action<ISiloBuilder, string> addProvider) : IAsy
     {
         using var output = new StringWriter();
         var silos = sites.Select(s => s.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
+
+        // Wide enough that no message is wrapped: where that happens depends on which grain it names, and on which pass found it.
         var code = await OperatorProgram.RunAsync(
-            ["export", .. arguments, "--silo", string.Join(',', silos), "--key-file", _keyFile], output, output, _ => null,
-            TestContext.Current.CancellationToken);
+            ["export", .. arguments, "--silo", string.Join(',', silos), "--key-file", _keyFile], output, output,
+            variable => variable == "COLUMNS" ? "2000" : null, TestContext.Current.CancellationToken);
         TestContext.Current.TestOutputHelper?.WriteLine($"{output}");
         return (code, $"{output}");
     }
