@@ -18,7 +18,7 @@ from engine import Engine
 from images import PROJECT, make
 
 sys.path.append(f"{PROJECT}/tests/OwnApplication")
-from user import ADDRESS, PATIENT, User, say, until  # noqa: E402
+from user import ADDRESS, SMALL, User, say, until  # noqa: E402
 
 PAGE = "run/deployment.md"
 DEPLOY = "activeactive deploy Orders/Orders.csproj --front-end Front/Front.csproj --domain orders.example"
@@ -30,7 +30,7 @@ SSH = '#!/bin/sh\nmkdir -p "$HOSTS/$1" && cd "$HOSTS/$1" && exec sh -c "$2"\n'
 def write_deployment(user: User, command: str, doors: list[tuple[str, int]]) -> None:
     print(user.type(PAGE, command))
     with open(user.folder / "deploy/settings/silo.env", "a") as settings:
-        settings.writelines(f"ActiveActive__{key}={value}\n" for key, value in PATIENT.items())
+        settings.writelines(f"ActiveActive__{key}={value}\n" for key, value in SMALL.items())
     user.callers.go_to(doors, f"{user.folder}/deploy/secrets/a/client/services.pem")
 
 

@@ -21,11 +21,8 @@ from engine import Engine
 from images import PROJECT, make
 
 sys.path.append(f"{PROJECT}/tests/OwnApplication")
-from user import PATIENT  # noqa: E402
+from user import SMALL  # noqa: E402
 
-PATIENT_SILO = PATIENT | {"Silo__ResponseTimeout": "30s"}
-# On shared cores, a gateway that repeats slow calls only adds to the work.
-PATIENT_GATEWAY = {"Gateway__AttemptTimeout": "10s", "Gateway__CallTimeout": "20s", "Gateway__ProbeTimeout": "3s"}
 BASES = {"mcr.microsoft.com/dotnet/sdk:10.0", "mcr.microsoft.com/dotnet/aspnet:10.0"}
 began = time.monotonic()
 
@@ -40,9 +37,9 @@ class Deployment:
     def __init__(self, engine: Engine, folder: str):
         self.engine, self.folder = engine, folder
         self.settings = {"COMPOSE_PROFILES": "kafka,dns", "BACKUPS": f"{folder}/backups", "SETTINGS": folder}
-        for kind, patience in (("silo", PATIENT_SILO), ("gateway", PATIENT_GATEWAY)):
+        for kind, settings in (("silo", SMALL), ("gateway", {})):
             with open(f"{folder}/{kind}.env", "w") as file:
-                file.writelines(f"{key}={value}\n" for key, value in patience.items())
+                file.writelines(f"{key}={value}\n" for key, value in settings.items())
         self.printed = ""
         self.write_settings()
         engine.environment["COMPOSE_ENV_FILES"] = f"{folder}/.env"

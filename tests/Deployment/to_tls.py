@@ -20,18 +20,12 @@ from run import Deployment, alone, say, step, until
 SITES = ("a", "b")
 EARLIER = {"SECURITY": "", "ADMIN_KEY": "a-key-for-this-test-alone", "SQL_PASSWORD": "sql-secret", "STORE_PASSWORD": "store-secret"}
 SILOS = {site: [f"silo-{site}-{number}" for number in (1, 2, 3)] for site in SITES}
-# On a busy machine a silo or the arbiter may be silent for a while, and is not lost.
-PATIENCE = {"Membership__MissedProbes": "10", "Membership__ProbeTimeout": "2s", "Silo__ResponseTimeout": "30s",
-            "Store__CommandTimeout": "10s", "Strong__LeaseDuration": "30s"}
-GATEWAYS_PATIENCE = {"Gateway__AttemptTimeout": "10s", "Gateway__CallTimeout": "20s"}
 TLS = {"Tls__CertificateFile": "/tls/service.pem", "Tls__AuthorityFile": "/tls/services.pem", "Tls__AllowPlainText": "true"}
 
 
 def add_to_compose(deployment: Deployment, added: dict[str, tuple[dict[str, str], list[str]]]) -> None:
     """A second Compose file, with further settings and volumes of silos and gateways."""
-    patience = {name: PATIENCE for site in SITES for name in SILOS[site]} | {f"gateway-{site}": GATEWAYS_PATIENCE for site in SITES}
-    services = {name: {"environment": patient | settings, "volumes": volumes}
-                for name, patient in patience.items() for settings, volumes in [added.get(name, ({}, []))]}
+    services = {name: {"environment": settings, "volumes": volumes} for name, (settings, volumes) in added.items()}
     path = f"{deployment.folder}/added.json"
     with open(f"{path}.new", "w") as file:
         json.dump({"services": services}, file)

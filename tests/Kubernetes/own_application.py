@@ -20,12 +20,13 @@ from images import write_images
 from stores import start_arbiter, start_sql
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "OwnApplication"))
-from user import PATIENT, User, say, until  # noqa: E402
+from user import SMALL, User, say, until  # noqa: E402
 
 PAGE = "run/kubernetes.md"
 REGISTRY = "registry.example/orders"
 PROGRAMS = {"silo": ("Silo", "Orders"), "front": ("Front", "Front"), "gateway": ("Gateway", "Gateway"), "operator": ("Operator", "Operator")}
 NAMES = {"link": "site-link", "routes": "routes", "admin": "admin"}
+LEASE_SECONDS = 5
 
 
 def values() -> dict:
@@ -36,7 +37,7 @@ def values() -> dict:
         "arbiter": {"endpoints": [f"http://{ADDRESS}:12379"]},
         "tls": {"allowPlainText": "Membership,Clusters,Store,Arbiter"},
         "application": {"routes": inner},
-        "silo": {"resources": small, "siteLink": inner, "settings": {f"ActiveActive__{key}": value for key, value in PATIENT.items()}},
+        "silo": {"resources": small, "siteLink": inner, "settings": {f"ActiveActive__{key}": value for key, value in SMALL.items()}},
         "front": {"resources": small, "replicas": 1},
         "gateway": {"resources": small, "replicas": 1, "admin": inner, "storage": {"size": ""}},
     }
@@ -76,7 +77,7 @@ def lose_site_b(user: User) -> None:
     """Silos that die hand nothing over, so their state waits for their leases. Those were renewed less than half a lease ago."""
     print(report := user.type(PAGE, "deploy/activeactive drill run site-loss --site b"))
     pause = max(float(seconds) for seconds in re.findall(r"longest pause of strong writes\D*([\d.]+) s", report))
-    assert pause > float(PATIENT["Strong__LeaseDuration"].rstrip("s")) / 2, f"after {pause} s the state was served: the silos were not killed"
+    assert pause > LEASE_SECONDS / 2, f"after {pause} s the state was served: the silos were not killed"
 
 
 def export(user: User) -> None:

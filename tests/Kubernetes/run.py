@@ -50,9 +50,7 @@ def values() -> dict:
         "tls": {"enabled": True, "allowPlainText": "Membership,Clusters,Store,Arbiter,Replication"},
         "env": {"SQL_PASSWORD": {"secret": "stores", "key": "sql"}},
         "image": {"registry": "test.example", "tag": "1"},
-        # On a busy machine a silo or the arbiter may be silent for a while, and is not lost.
-        "silo": {"resources": small, "settings": {
-            "Silo__RememberedPlaces": 100000, "Membership__MissedProbes": 10, "Silo__ResponseTimeout": "20s", "Strong__LeaseDuration": "30s"}},
+        "silo": {"resources": small, "settings": {"Silo__RememberedPlaces": 100000}},
         "gateway": {"resources": small, "storage": {"className": "of-this-node"}},
     }
 

@@ -16,9 +16,8 @@ PROJECT = HERE.parents[1]
 # Where the application's appsettings.json has its database.
 ADDRESS, PORT = "10.10.0.1", 5433
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --clear-groups"
-# All sites share this machine's cores. A silo that starts may stall the others and the stores for seconds, and none of them is lost.
-PATIENT = {"Membership__MissedProbes": "10", "Membership__ProbeTimeout": "2s", "Strong__LeaseDuration": "15s", "Store__CommandTimeout": "10s",
-           "Arbiter__RequestTimeout": "3s", "Arbiter__AttemptTimeout": "1s", "SiteLink__KeepAliveTimeout": "10s", "Silo__RememberedPlaces": "10000"}
+# All sites share this machine's memory.
+SMALL = {"Silo__RememberedPlaces": "10000"}
 began = time.monotonic()
 
 
