@@ -13,14 +13,20 @@ internal static class FaultHosting
     public static ISiloBuilder AddFaults(this ISiloBuilder silo, FaultOptions options)
     {
         if (!options.Enabled) return silo;
+        silo.AddConnectionGate();
+        silo.Services.AddSingleton<ActivationFaults>();
+        silo.Services.AddSingleton<IConfigureGrainContextProvider>(services => services.GetRequiredService<ActivationFaults>());
+        return silo;
+    }
+
+    internal static ISiloBuilder AddConnectionGate(this ISiloBuilder silo)
+    {
         silo.Services.AddSingleton<ConnectionGate>();
         silo.Services.AddOptions<SiloConnectionOptions>().Configure<ConnectionGate>((connections, gate) =>
         {
             connections.ConfigureSiloInboundConnection(builder => builder.Use(gate.Guard));
             connections.ConfigureSiloOutboundConnection(builder => builder.Use(gate.Guard));
         });
-        silo.Services.AddSingleton<ActivationFaults>();
-        silo.Services.AddSingleton<IConfigureGrainContextProvider>(services => services.GetRequiredService<ActivationFaults>());
         return silo;
     }
 

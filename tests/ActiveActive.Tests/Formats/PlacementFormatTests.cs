@@ -31,6 +31,10 @@ public sealed class PlacementFormatTests
         version: 2); // the first had no WriteId
 
     [Fact]
+    public void Write_OfAGuest_IsAsCaptured() => Holds(
+        "guest-write", new RecordRequest(RecordVerb.Write, "cell") { WriteId = OperationId.Parse("w1") }, read => $"{read.WriteId}");
+
+    [Fact]
     public void Session_OfASiloThatIsWaitedFor_IsAsCaptured()
     {
         var session = new SessionRecord("n1", 12, false) { Address = "10.0.0.1:11111@7", IsStarting = true, IsGivingUp = true };

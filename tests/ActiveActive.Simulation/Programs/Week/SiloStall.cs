@@ -1,21 +1,12 @@
 using ActiveActive.Silo;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.Configuration;
 
 namespace ActiveActive.Simulation.Programs;
 
 /// <summary>Holds up a silo's connections to the others. One silo of a process cannot be paused as a whole.</summary>
 internal static class SiloStall
 {
-    public static ISiloBuilder AllowStalls(this ISiloBuilder silo)
-    {
-        silo.Services.AddSingleton<ConnectionGate>().AddOptions<SiloConnectionOptions>().Configure<ConnectionGate>((connections, gate) =>
-        {
-            connections.ConfigureSiloInboundConnection(connection => connection.Use(gate.Guard));
-            connections.ConfigureSiloOutboundConnection(connection => connection.Use(gate.Guard));
-        });
-        return silo;
-    }
+    public static ISiloBuilder AllowStalls(this ISiloBuilder silo) => silo.AddConnectionGate();
 
     public static void Begin(IServiceProvider silo, Chore stall) =>
         silo.GetRequiredService<ConnectionGate>().Set(ConnectionFault.Stall, TimeSpan.FromSeconds(stall.Pieces));
