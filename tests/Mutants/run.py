@@ -27,6 +27,18 @@ class Mutant(NamedTuple):
 
 
 MUTANTS = [
+    Mutant("S6-takes-over-at-once", "Successor_FindsAHeartbeat", f"{STRONG}/Core/Holder/GroupHolder.cs",
+           "_predecessorUntil is null", "(MUTANT || CODE)"),
+    Mutant("S6-trims-its-heartbeat", "Heartbeat_ThatALeaseRestsOn", f"{STRONG}/Core/Holder/GroupHolder.cs",
+           "TrimmableBeforeHeartbeats", "MUTANT ? place : CODE"),
+    Mutant("S6-asks-only-the-set", "Holder_ASiteIsOutOfTheSet", f"{STRONG}/Core/Holder/GroupHolder.Heartbeats.cs",
+           "IsSentTo(member)", "MUTANT || CODE"),
+    Mutant("S6-forces-an-unheard-store", "Do_StoreGetsNoHeartbeats", "src/Operator/Ownership/ForcedTakeOver.cs",
+           "session is not null", "!MUTANT && CODE"),
+    Mutant("S6-ignores-the-far-arbiter", "Heartbeats_FarArbiterIsSilent", f"{STRONG}/Storage/Far/Arbiters/SwitchingArbiter.cs",
+           "time.GetElapsedTime(at) < timings.ChallengerSpan / 2", "(MUTANT || CODE)"),
+    Mutant("S6-ignores-a-promotion", "Heartbeats_FarSiteIsPromoted", f"{STRONG}/Storage/Far/Arbiters/SwitchingArbiter.cs",
+           "_known?.Generation == issued.Value / RevisionsPerGeneration", "(MUTANT || CODE)"),
     Mutant("S34-judges-right-after-its-own-stall", "TakeOver_ByASiloThatWasStalled", f"{STRONG}/Core/Silo/SiloOwnership.cs",
            "plan.SentAt >= _deadline", "!MUTANT && CODE"),
     Mutant("S35-acknowledges-while-suspended", "Hold_ItsSessionWasEndedMeanwhile", f"{STRONG}/Core/Holder/GroupHolder.Suspension.cs",

@@ -119,6 +119,21 @@ tests:
               summary: 'Site a cannot compact etcd'
               description: etcd will be full within weeks, and leases then cannot be renewed. The silo's log says why. Usually the Arbiter:UserName user lacks the root role.
 
+  - interval: 10s
+    input_series:
+      - { series: 'activeactive_strong_arbiter_away{site="a",instance="a-1"}', values: '0 1x12' }
+      # A stall.
+      - { series: 'activeactive_strong_arbiter_away{site="b",instance="b-1"}', values: '0x11 1 0' }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: OwnershipArbiterAway
+        exp_alerts:
+          - exp_labels: { site: a, severity: critical }
+            exp_annotations:
+              runbook: docs/reference/alerts.md#ownershiparbiteraway
+              summary: 'Silos of site a cannot renew their leases at the arbiter'
+              description: No owner can change, so a second fault would now stop strong state. Restart no silo or store until the arbiter has its quorum and free space again.
+
   - name: a drill that has just run is named, and what was counted is a whole number
     interval: 70s
     input_series:

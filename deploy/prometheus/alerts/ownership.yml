@@ -11,6 +11,15 @@ groups:
           summary: '{{ $value | printf "%.0f" }} groups have no live owner, according to site {{ $labels.site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'operator take-over' reports what may be lost.
 
+      - alert: OwnershipArbiterAway
+        expr: sum by (site) (activeactive_strong_arbiter_away) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/reference/alerts.md#ownershiparbiteraway
+          summary: 'Silos of site {{ $labels.site }} cannot renew their leases at the arbiter{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: No owner can change, so a second fault would now stop strong state. Restart no silo or store until the arbiter has its quorum and free space again.
+
       - alert: OwnershipGroupsInOneStore
         expr: sum by (site) (activeactive_strong_groups_alone) > 0
         for: 5m

@@ -118,6 +118,11 @@ internal static class Watches
 
     private static readonly Watch[] Strong =
     [
+        new LevelWatch("Failsafe", (_, _) => $"cannot renew its lease at the arbiter: a second fault would now stop strong state",
+            "check the arbiter's quorum and free space, and the network to it. Restart no silo or store until then")
+        {
+            Instrument = "activeactive.strong.arbiter_away", IsBad = away => away > 0,
+        },
         new EventWatch("ArbiterUnanswered", (n, _) => $"got no answer from the arbiter {Count(n, "time")}",
             "check its network to the arbiter's members, and their disks")
         {

@@ -95,6 +95,7 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
                 await promotion.RequireStoppedAsync(city, stop).ConfigureAwait(false);
             }
 
+            await promotion.RequireNoNewCutsAsync(state.Cut!, stop).ConfigureAwait(false);
             await using var store = set[0].OpenStrong(set.Site, state.Cut!.Groups.Count, far);
             var cut = await promotion.RunAsync(store, parsed.GetValue(by)!, parsed.GetValue(reason)!, screen.Line, stop)
                 .ConfigureAwait(false);

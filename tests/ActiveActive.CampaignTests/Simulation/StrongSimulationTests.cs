@@ -145,9 +145,33 @@ public sealed class StrongSimulationTests
     {
         for (var seed = 1; seed <= 15; seed++)
         {
-            Assert.Null(StrongSimulation.Run(LossyCopies(seed, Mutant.None)).Violation);
-            Assert.Null(StrongSimulation.Run(GroupsReturn(seed, Mutant.None)).Violation);
+            RunUnbroken(LossyCopies(seed, Mutant.None));
+            RunUnbroken(GroupsReturn(seed, Mutant.None));
         }
+    }
+
+    /// <summary>S6, F8, F10.</summary>
+    [Fact]
+    public void Run_OnlyTheArbiterFails_ServesEveryGroupThroughout()
+    {
+        for (var seed = 1; seed <= 6; seed++)
+            RunUnbroken(new(seed) { OnlyTheArbiterFails = true, HasGuests = true, Clients = 1, Faults = TimeSpan.FromMinutes(3) });
+    }
+
+    [Fact]
+    public void Run_FaultsWhileHoldersServeWithoutTheArbiter_BreaksNoInvariant()
+    {
+        for (var seed = 1; seed <= 20; seed++)
+        {
+            RunUnbroken(WithGuests(seed, Mutant.None) with { HasOutages = true });
+            RunUnbroken(WithCells(seed, Mutant.None) with { HasOutages = true });
+        }
+    }
+
+    private static void RunUnbroken(StrongOptions options)
+    {
+        var result = StrongSimulation.Run(options);
+        Assert.True(result.Violation is null, $"{result.Violation}, with {options}");
     }
 
     private static StrongOptions LossyCopies(int seed, Mutant mutant) => WithCells(seed, mutant) with { HasLossyCopies = true };
@@ -210,6 +234,7 @@ public sealed class StrongSimulationTests
         { Mutant.HandOverWithoutPause, 300 },
         { Mutant.ResumesAfterAnotherHasRun, 300 },
         { Mutant.SlowIsDead, 20 },
+        { Mutant.TakeOverIgnoresHeartbeats, 20 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>
@@ -226,6 +251,7 @@ public sealed class StrongSimulationTests
                 Mutant.TakeOverKeepsThirdSiteUnasked => new StrongOptions(seed, mutant) { Sites = 3 },
                 Mutant.CursorPassesUnansweredPart => LossyCopies(seed, mutant),
                 Mutant.ActivationOutlivesHold => GroupsReturn(seed, mutant),
+                Mutant.TakeOverIgnoresHeartbeats => new StrongOptions(seed, mutant) { HasOutages = true },
                 Mutant.SlowIsDead => WithGuests(seed, mutant) with { OnlyStalls = true },
                 >= Mutant.SubleaseOutlastsLease => WithGuests(seed, mutant),
                 >= Mutant.ActivationOutlivesHold => new StrongOptions(seed, mutant) { HasGrains = true },

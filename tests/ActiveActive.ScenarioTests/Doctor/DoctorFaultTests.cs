@@ -119,6 +119,17 @@ public sealed class DoctorFaultTests
         await world.FindingAsync("ArbiterAway", "ArbiterUnanswered");
     }
 
+    /// <summary>S6: it still answers the gateway's reads.</summary>
+    [Fact]
+    public async Task Arbiter_ThatIsFull_LeavesNoRoomForASecondFault()
+    {
+        await using var world = await Examined.StartAsync("Strong:LeaseDuration=00:00:05");
+
+        world.Sites.A.Memory.World.Arbiter.OnCall = change => change is null ? ArbiterFault.None : ArbiterFault.Refuse;
+
+        await world.FindingAsync("Failsafe");
+    }
+
     /// <summary>F12.</summary>
     [Fact]
     public async Task Group_ThatEndsWithItsStore_IsNoted()

@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Simulation.Judging;
 using ActiveActive.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,6 +35,8 @@ internal readonly record struct SitesStep(SitesFault Fault, int Site, int Other,
 /// <summary>The faults of one run, in order, determined by the seed.</summary>
 internal static class SitesSchedule
 {
+    private static readonly Func<ArbiterTransaction?, ArbiterFault> Outage = _ => ArbiterFault.LoseRequest;
+
     public static IReadOnlyList<SitesStep> Of(int seed, int sites)
     {
         var random = new Random(seed);
@@ -59,6 +62,7 @@ internal static class SitesSchedule
     public static async Task ApplyAsync(this TestSites sites, SitesStep step, CancellationToken cancellationToken)
     {
         var (site, other) = (sites.All[step.Site], sites.All[step.Other]);
+        if (step.Fault is SitesFault.Heal or SitesFault.Kill or SitesFault.Stop or SitesFault.Start) sites.EndOutage();
         switch (step.Fault)
         {
             case SitesFault.Cut:
@@ -85,6 +89,8 @@ internal static class SitesSchedule
                 await site.StartAsync(cancellationToken);
                 break;
             case SitesFault.Skip:
+                // Holders then get their leases back through heartbeats, and the next faults meet those (S6).
+                if (step.Calls % 3 > 0) sites.World.Arbiter.OnCall = Outage;
                 sites.Advance(TimeSpan.FromMinutes(step.Amount));
                 break;
             case SitesFault.Skew:
@@ -108,6 +114,7 @@ internal static class SitesSchedule
     /// <summary>The same for strong state alone. Asks the holders: a site that has just started knows of no group yet.</summary>
     public static async Task RejoinAsync(this TestSites sites, CancellationToken cancellationToken)
     {
+        sites.EndOutage();
         sites.Heal();
         await Task.WhenAll(sites.All.Select(site => site.StartAsync(cancellationToken)));
         var groups = sites.All[0].Services.GetRequiredService<IGroupOwnership>().Groups;
@@ -126,5 +133,10 @@ internal static class SitesSchedule
     {
         sites.Advance(time);
         await Task.Delay(time / 5);
+    }
+
+    private static void EndOutage(this TestSites sites)
+    {
+        if (sites.World.Arbiter.OnCall == Outage) sites.World.Arbiter.OnCall = null;
     }
 }

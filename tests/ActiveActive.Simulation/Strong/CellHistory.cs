@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Simulation.Strong;
@@ -19,17 +20,22 @@ internal sealed class CellHistory
 
     public void Add(OperationId operation, CellWrite write) => _writes.Add(operation, write);
 
+    public void AddHeartbeat(string term, CellWrite write) => Add(NameOf(term, write.Place), write);
+
     /// <summary>A store knows the end of its trimmed entries only by position and sender.</summary>
     public void OnSent(StoreRequest request)
     {
         foreach (var entry in request.Entries) _sent[(entry.Epoch, entry.Sequence)] = Of(entry);
     }
 
-    public CellWrite Of(LogEntry entry) => _writes[entry.Operation];
+    public CellWrite Of(LogEntry entry) =>
+        _writes[entry.Operation.IsNone ? NameOf(CommitBody.Decode(entry.Body).Term, entry.Sequence) : entry.Operation];
 
     public CellWrite BaseOf(LogCopy log) => log.Base == 0 ? CellWrite.Root : _sent[(log.BaseEpoch, log.Base)];
 
     public CellWrite EndOf(LogCopy log) => log.Entries.Count == 0 ? BaseOf(log) : Of(log.Entries[^1]);
+
+    private static OperationId NameOf(string? term, long place) => OperationId.Parse($"{term}-{place}");
 }
 
 /// <summary>One write, and the whole group after it.</summary>

@@ -21,6 +21,7 @@ internal sealed class CellHost
     private readonly long _turnsAt;
     private readonly long _skew;
     private readonly Dictionary<string, (ReadOnlyMemory<byte> State, PatchChain Chain)> _loaded = [];
+    private bool _hasRecovered;
 
     public CellHost(StrongSimulation simulation, SimulatedSilo silo, HeldGroup held)
     {
@@ -51,6 +52,7 @@ internal sealed class CellHost
     /// <returns>Whether nothing else is to be done about it.</returns>
     public bool Take(HolderOutput output)
     {
+        if (output is not HolderRecovered) NoteHeartbeats();
         switch (output)
         {
             case SendToStore { Request.Kind: StoreRequestKind.BeginJoin or StoreRequestKind.Install } join:
@@ -62,6 +64,7 @@ internal sealed class CellHost
             case HolderRecovered recovered:
                 Held.OnRecovered(recovered.Log);
                 Last = History.EndOf(recovered.Log);
+                _hasRecovered = true;
                 return true;
             case HolderCommitted committed:
                 Held.OnCommitted(committed.Entries);
@@ -85,6 +88,13 @@ internal sealed class CellHost
         if (request.Kind == StoreRequestKind.Trim && reply.Status == LogStatus.Accepted) Held.OnTrimmed(site, Silo.Site, reply.Confirmed);
     }
 
+    /// <summary>The entries that the holder has made by itself.</summary>
+    private void NoteHeartbeats()
+    {
+        while (_hasRecovered && Last.Place < Held.Holder.Last)
+            History.AddHeartbeat(Held.Term, Last = new(Last, Heartbeat.Cell) { IsFormatTwo = true });
+    }
+
     private void Every(double from, double to, Action action) => _world.At(_world.Between(from, to), () => Silo.Run(() =>
     {
         if (Held.Holder.Phase == HolderPhase.Closed) return;
@@ -95,6 +105,7 @@ internal sealed class CellHost
     private void WriteSome()
     {
         if (!Silo.WouldRead(Held.Group)) return;
+        NoteHeartbeats();
         if (Held.Holder.Committed == Held.Holder.Last && _world.Chance(0.3)) _loaded.Clear();
         // A few cells are busy, and the others keep a mistake for long enough to be copied.
         do Write($"cell{_world.Random.Next(1 + _world.Random.Next(Names))}");

@@ -10,8 +10,9 @@ internal sealed class FaultPlan(StrongSimulation simulation)
 {
     private readonly World _world = simulation.World;
     private SimulatedSilo? _leaving;
+    private long _outageEndsAt;
 
-    public void Begin() => _world.At(_world.Between(3_000, 6_000), Next);
+    public void Begin() => _world.At(_world.Between(3_000, 6_000), simulation.Options.OnlyTheArbiterFails ? FailArbiter : Next);
 
     private void Next()
     {
@@ -44,6 +45,12 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         if (simulation.Options.OnlyHoldersSleep)
         {
             HolderOr(site)?.PauseAfterNextSend(_world.Between(5_000, 12_000));
+            return;
+        }
+
+        if (simulation.Options.HasOutages && _world.Now >= _outageEndsAt)
+        {
+            BeginOutage(HolderOr(site)?.Site ?? site);
             return;
         }
 
@@ -159,6 +166,31 @@ internal sealed class FaultPlan(StrongSimulation simulation)
         _world.At(Length(), () => simulation.Arbiter.IsDown = false);
 
         long Length() => _world.Between(1_000, 10_000);
+    }
+
+    private void FailArbiter()
+    {
+        if (simulation.IsHealing) return;
+        simulation.Invariants.ExpectsService = true;
+        var length = _world.Between(1_000, 60_000);
+        var site = _world.Pick(simulation.Sites);
+        var kind = _world.Random.Next(4);
+        simulation.Arbiter.IsDown = kind == 0;
+        simulation.Arbiter.IsFull = kind == 1;
+        if (kind == 2) Cut(length, (site.Value, Links.Arbiter), (Links.Arbiter, site.Value));
+        if (_world.Chance(0.3)) _world.At(length / 4, () => simulation.AddSilo(simulation.OtherThan(site)));
+        _world.At(length, FailArbiter);
+    }
+
+    private void BeginOutage(SiteId site)
+    {
+        var group = new GroupId(_world.Random.Next(simulation.Options.Groups));
+        var length = _world.Between(5_000, 20_000);
+        _outageEndsAt = _world.Now + length;
+        // Where only the answers are lost, the handover happens without its holder's knowledge.
+        Cut(length, _world.Chance(0.5) ? (site.Value, Links.Arbiter) : (Links.Arbiter, site.Value));
+        if (_world.Chance(0.5)) simulation.Route(group)?.HandOver(group, _world.Pick(simulation.Sites));
+        if (_world.Chance(0.3)) Cut(_world.Between(3_000, 10_000), (Links.Arbiter, simulation.OtherThan(site).Value));
     }
 
     private void Move(SiteId to)

@@ -42,6 +42,7 @@ internal sealed class GroupState
     {
         if (entry.Body.IsEmpty) return default; // a hole that a planted mistake left
         Place = Math.Max(Place, entry.Sequence);
+        if (Heartbeat.IsHeartbeatOrRelease(entry)) return default;
         if (deduplicate && _results.TryGetValue(entry.Operation, out var known)) return known;
         var body = entry.Body.Span;
         long? argument = (body[1] & 1) == 0 ? null : BinaryPrimitives.ReadInt64LittleEndian(body[2..]);

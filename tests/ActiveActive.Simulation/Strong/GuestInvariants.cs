@@ -6,7 +6,7 @@ namespace ActiveActive.Simulation.Strong;
 /// <summary>
 /// I17: once another activation of a grain has run, no earlier one starts a call, and no migrated one has missed it. I18: neither does an
 /// earlier one write. I19: an activation that follows one which may still be running has a higher fencing token. I20: a call starts only
-/// in the epoch that the arbiter has. I21: if nothing fails, or things only stall, no activation is lost.
+/// in the current epoch. I21: if nothing fails, or things only stall, no activation is lost.
 /// </summary>
 internal sealed class GuestInvariants(StrongSimulation simulation)
 {
@@ -28,15 +28,14 @@ internal sealed class GuestInvariants(StrongSimulation simulation)
     public void OnChanged(GuestActivation grain, SimulatedSilo silo)
     {
         simulation.World.Note("booking", (int)grain.State, () => $"{grain} {grain.State} at {silo.Ownership.Self}");
-        if (simulation.Options is { OnlyHandOvers: true } or { OnlyStalls: true }
-            && grain is { State: BookingState.Lost, HasRun: true, HasMigrated: false })
+        if (simulation.Options.IsCalm && grain is { State: BookingState.Lost, HasRun: true, HasMigrated: false })
             throw new InvariantBrokenException($"I21 {grain} is lost at {silo.Ownership.Self}");
     }
 
     public void OnCall(GuestActivation grain, SimulatedSilo silo, Epoch under)
     {
         var recorded = simulation.Invariants.Record(grain.Group);
-        if (recorded.Epoch != under)
+        if (!simulation.Invariants.IsCurrent(grain.Group, under))
             throw new InvariantBrokenException($"I20 {silo.Ownership.Self} runs {grain} in {under}; recorded {recorded}");
         grain.WasCarried |= under.Value != grain.Token.Epoch;
         if (!_ran.TryGetValue(grain.Booking.Grain, out var all)) _ran.Add(grain.Booking.Grain, all = []);

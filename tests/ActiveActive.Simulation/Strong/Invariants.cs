@@ -7,7 +7,7 @@ namespace ActiveActive.Simulation.Strong;
 /// What must hold after every step, seen from above with true time and all stores open. I1: one nonce per epoch. I2: epochs never fall at a
 /// store, and its states are never ahead of its log. I3: an acknowledged write is in every store of the recorded set. I4: holders come from
 /// the set. I5: no acknowledgement without the recorded set (I3 at the instant of acknowledging). I8: one reader per group. I10: take-overs
-/// as said. I22: a stall ends no hold.
+/// as said. I22: a stall ends no hold. I23: if only the arbiter fails, every group is served, and every silo knows by whom.
 /// </summary>
 internal sealed class Invariants(StrongSimulation simulation)
 {
@@ -18,6 +18,8 @@ internal sealed class Invariants(StrongSimulation simulation)
     private readonly Dictionary<GroupId, GroupRecord> _records = [];
     private readonly HashSet<GroupId> _dirty = [];
     private readonly Dictionary<(SiteId, GroupId), StoreContent> _contents = [];
+    private readonly Dictionary<GroupId, Epoch> _served = [];
+    private readonly HashSet<(GroupId, Epoch)> _hadHeartbeats = [];
     private bool _isProcessDirty;
 
     public int Acknowledged { get; private set; }
@@ -28,10 +30,24 @@ internal sealed class Invariants(StrongSimulation simulation)
 
     public GroupRecord Record(GroupId group) => _records[group];
 
+    /// <summary>Whether I23 applies.</summary>
+    public bool ExpectsService { private get; set; }
+
+    /// <summary>The recorded epoch is; and one with heartbeats, until a later one is served.</summary>
+    public bool IsCurrent(GroupId group, Epoch epoch) =>
+        _records[group].Epoch == epoch || (_hadHeartbeats.Contains((group, epoch)) && _served[group] == epoch);
+
+    public void OnOutput(GroupHolder holder, HolderOutput output)
+    {
+        if (output is HolderServing && holder.Epoch > _served.GetValueOrDefault(holder.Group)) _served[holder.Group] = holder.Epoch;
+        if (output is SendToStore send && send.Request.Entries.Any(Heartbeat.IsHeartbeatOrRelease))
+            _hadHeartbeats.Add((holder.Group, holder.Epoch));
+    }
+
     public void OnHold() => Holds++;
 
     public void OnClosed(GroupHolder holder) =>
-        Require(!simulation.Options.OnlyStalls, $"I22 {holder.Group}: a stall ends the hold of {holder.Epoch}: {holder.Closed}");
+        Require(!simulation.Options.KeepsHolds, $"I22 {holder.Group}: a stall ends the hold of {holder.Epoch}: {holder.Closed}");
 
     /// <summary>A process has run: only then can a new reader appear.</summary>
     public void OnProcess() => _isProcessDirty = true;
@@ -133,6 +149,11 @@ internal sealed class Invariants(StrongSimulation simulation)
             Require(reader is null, $"I8 {group}: {reader?.Ownership.Self} and {process.Ownership.Self} would both answer a read");
             reader = process;
         }
+
+        if (!ExpectsService) return;
+        Require(reader is not null, $"I23 {group}: nobody serves it");
+        foreach (var silo in simulation.Processes.Where(one => one.Ownership.HeardAt != MonotonicTime.Never))
+            Require(silo.Ownership.Locate(group, silo.Now).Holder == reader!.Ownership.Self, $"I23 {group}: {silo.Name} knows no holder");
     }
 
     private void CheckAcknowledged(GroupId group)

@@ -112,4 +112,7 @@ public enum Mutant
 
     /// <summary>A silent silo counts as dead. Needs <see cref="StrongOptions.OnlyStalls"/>.</summary>
     SlowIsDead,
+
+    /// <summary>A successor serves at once, while the last holder still does without the arbiter.</summary>
+    TakeOverIgnoresHeartbeats,
 }

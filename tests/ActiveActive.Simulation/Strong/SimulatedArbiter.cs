@@ -17,6 +17,9 @@ internal sealed class SimulatedArbiter(World world, Links links, Mutant mutant, 
     /// <summary>No quorum: nothing is answered or applied.</summary>
     public bool IsDown { get; set; }
 
+    /// <summary>Out of space: only reads are answered.</summary>
+    public bool IsFull { get; set; }
+
     public bool KeepsHistory { get; init; }
 
     public void Read(SiteId site, Action<ArbiterRead> answer) =>
@@ -24,7 +27,7 @@ internal sealed class SimulatedArbiter(World world, Links links, Mutant mutant, 
 
     public void Commit(SiteId site, ArbiterTransaction transaction, Action<ArbiterCommit> answer) => Travel(site, () =>
     {
-        var outcome = Apply(transaction);
+        var outcome = IsFull ? ArbiterCommit.Unknown("no space") : Apply(transaction);
         Return(site, () => answer(outcome));
     });
 

@@ -13,8 +13,8 @@ internal sealed class SimulatedEvidence(StrongSimulation simulation, SiloIncarna
 
     public TimeSpan MemberTolerance => simulation.Timings.StallTolerance;
 
-    private bool IsHasty => simulation.Options.Mutant == Mutant.SlowIsDead
-        || (simulation.Options is { OnlyStalls: false, OnlyHandOvers: false, Seed: var seed } && seed / 2 % 2 == 0);
+    public bool IsHasty => simulation.Options.Mutant == Mutant.SlowIsDead
+        || (simulation.Options is { IsCalm: false, Seed: var seed } && seed / 2 % 2 == 0);
 
     public bool IsDead(string address) => IsHasty || !simulation.Processes.Any(p => p.IsAlive && p.Ownership.Self.Nonce == address);
 

@@ -117,7 +117,7 @@ internal sealed class SimulatedGrains(StrongSimulation simulation, SimulatedSilo
     private void Serve(Activation grain, ClientRequest request, int counted)
     {
         Require(
-            grain.Holder?.Phase == HolderPhase.Serving && silo.Now < Ownership.LeaseDeadline,
+            grain.Holder?.Phase == HolderPhase.Serving && silo.Now < Ownership.LeaseOf(grain.Holder),
             $"I14 {grain.Group}: {Ownership.Self} runs a call in a grain of {grain.Holder?.Epoch}");
         silo.Serve(request);
         grain.Running += counted;

@@ -123,7 +123,8 @@ internal sealed class SimulatedGuests
         else if (roster.TryBeginRequest(grain.Booking))
             holder.Guests!.After(50, () =>
             {
-                if (roster.Holder.Phase == HolderPhase.Serving && holder.Now < holder.Ownership.LeaseDeadline) Invariants.OnWrite(grain);
+                if (roster.Holder.Phase == HolderPhase.Serving && holder.Now < holder.Ownership.LeaseOf(roster.Holder))
+                    Invariants.OnWrite(grain);
                 roster.EndRequest(grain.Booking);
             });
     });
@@ -135,10 +136,11 @@ internal sealed class SimulatedGuests
             Mutant == (_silo.Now < sublease.KeptUntil ? Mutant.TwoActivationsAcrossHandOver : Mutant.ResumesAfterAnotherHasRun);
         SendToHolder(sublease, holder =>
         {
-            var deadline = Mutant == Mutant.SubleaseOutlastsLease
-                ? holder.Now + _simulation.Timings.HolderSpan : holder.Ownership.LeaseDeadline;
+            var roster = holder.Ownership.RosterOf(renewal.Group);
+            var deadline = Mutant == Mutant.SubleaseOutlastsLease || roster is null
+                ? holder.Now + _simulation.Timings.HolderSpan : holder.Ownership.LeaseOf(roster.Holder);
             var heard = Mutant == Mutant.HandOverWithoutPause ? renewal with { HasLease = false } : renewal;
-            var grant = holder.Ownership.RosterOf(renewal.Group)?.Answer(Ownership.Self.Nonce, heard, deadline, holder.Now);
+            var grant = roster?.Answer(Ownership.Self.Nonce, heard, deadline, holder.Now);
             if (forgetsRefusals && grant is not null && renewal.Carried is not [])
                 grant = grant with { Refused = [] };
             holder.Guests!.Send(_silo, () => sublease.OnGrant(renewal, grant, _silo.Now));

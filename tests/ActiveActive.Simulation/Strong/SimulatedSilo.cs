@@ -8,7 +8,7 @@ namespace ActiveActive.Simulation.Strong;
 /// One silo process: the product's <see cref="SiloOwnership"/> with its holders, its own clock, and a real host's thin wiring. It can be
 /// killed, or paused, which queues its input. A paused process and its successor can share a name.
 /// </summary>
-internal sealed class SimulatedSilo
+internal sealed partial class SimulatedSilo
 {
     private readonly StrongSimulation _simulation;
     private readonly World _world;
@@ -19,6 +19,7 @@ internal sealed class SimulatedSilo
     private readonly Dictionary<GroupId, (LogCopy Log, GroupState State)> _earlyCopies = [];
     private readonly SiloOwnership _ownership;
     private readonly ArbiterMutations _mutations;
+    private readonly SimulatedEvidence _evidence;
     private TimeSpan _clockShift;
     private long _pauseAfterSend;
     private bool _diesWithinWrite;
@@ -30,11 +31,12 @@ internal sealed class SimulatedSilo
         _rate = 1 + (((_world.Random.NextDouble() * 2) - 1) * simulation.Timings.DriftRate);
         _offset = _world.Between(0, 1_000_000);
         var self = new SiloIncarnation(site, name, $"{name}.{run}");
+        _evidence = new(simulation, self);
         _ownership = new SiloOwnership(self, simulation.Sites, simulation.TimingsOf(site), simulation.Limits)
         {
             AsksToRebalance = simulation.Options.HasGrains,
             HasSubleases = simulation.Options.HasGuests,
-            Evidence = new SimulatedEvidence(simulation, self),
+            Evidence = _evidence,
         };
         Grains = simulation.Options.HasGrains ? new(simulation, this) : null;
         _mutations = new ArbiterMutations(simulation, site, name);
@@ -172,6 +174,8 @@ internal sealed class SimulatedSilo
     /// <summary>A single timer: during a pause it fires once, not once per period.</summary>
     private void Tick() => Run(() =>
     {
+        _ownership.AllowsHeartbeats =
+            _simulation.Options.HasHeartbeats && _hosted.Values.All(hosted => hosted.Cells?.IsFormatTwo != false);
         _ownership.Tick(MachineNow);
         _world.At(_world.Between(60, 140), Tick);
     });
@@ -253,6 +257,10 @@ internal sealed class SimulatedSilo
                     _simulation.Store(Site, store).Probe(
                         incarnation => Run(() => _ownership.OnStoreWritten(incarnation, sentAt - _clockShift)));
                 break;
+            case LookAtLog look when !_evidence.IsHasty:
+                _simulation.Deliver(
+                    Site, Site, look.Group, look.Request, null, reply => Run(() => _ownership.OnLogSeen(look.Group, reply, MachineNow)));
+                break;
             case HoldGroup hold:
                 _hosted[hold.Holder.Group] = new HostedGroup(hold.Holder)
                 {
@@ -300,115 +308,6 @@ internal sealed class SimulatedSilo
         _simulation.Arbiter.Commit(Site, transaction, Finish);
         _world.At((long)(_simulation.Timings.ArbiterTimeout.TotalMicroseconds / _rate),
             () => Finish(ArbiterCommit.Unknown("no answer in time")));
-    }
-
-    private void CarryOut(HostedGroup hosted, HolderOutput output)
-    {
-        if ((_diesWithinWrite && !IsAlive) || hosted.Cells?.Take(output) == true) return;
-        switch (output)
-        {
-            case SendToStore late when _simulation.Options.OnlyHoldersSleep && _pauseAfterSend > 0 && _world.Chance(0.3):
-                // The pause falls between the look at the lease and the socket, where only the store's fence can stop the write.
-                _world.At(_pauseAfterSend, () => Send(hosted, late));
-                FallAsleep();
-                break;
-            case SendToStore send:
-                Send(hosted, send);
-                if (_world.Chance(0.3)) FallAsleep();
-                if (!_diesWithinWrite || send.Request.Last == send.Request.After) break;
-                Kill();
-                _simulation.Restart(this);
-                break;
-            case HolderRecovered recovered:
-                hosted.Committed = OwnStore(hosted).State(hosted.Holder.Group).Copy();
-                foreach (var entry in recovered.Log.Entries.Where(e => e.Sequence <= recovered.Log.Committed))
-                    hosted.Committed.Apply(entry);
-                break;
-            case HolderCommitted committed:
-                foreach (var entry in committed.Entries) Acknowledge(hosted, entry);
-                if (_world.Chance(0.1)) hosted.Holder.OnCheckpointed(_world.Pick(_simulation.Sites), hosted.Holder.Committed);
-                break;
-            case HolderServing:
-                hosted.Speculative = hosted.Committed.Copy();
-                break;
-            case HolderClosed closed:
-                _simulation.Invariants.OnClosed(hosted.Holder);
-                _world.Note("closed", hosted.Holder.Group.Value,
-                    () => $"{hosted.Holder.Group} {_ownership.Self} {hosted.Holder.Epoch}: {closed.Reason}");
-                foreach (var request in hosted.AllWaiting()) Answer(request, new ClientAnswer(RecordedOutcome.Unknown, default));
-                if (_hosted.TryGetValue(hosted.Holder.Group, out var current) && current == hosted) _hosted.Remove(hosted.Holder.Group);
-                break;
-        }
-    }
-
-    private void Send(HostedGroup hosted, SendToStore send)
-    {
-        var group = hosted.Holder.Group;
-        var request = send.Request;
-        var own = OwnStore(hosted);
-        if (_simulation.Options.Mutant == Mutant.CopyBeforeReceipt && request.Kind == StoreRequestKind.BeginJoin)
-            _earlyCopies[group] = (own.Log(group).Copy(), own.State(group).Copy());
-        if (request.Kind != StoreRequestKind.Install)
-        {
-            Send(hosted, send.Site, request, copied: null);
-            return;
-        }
-
-        if (own.IsDown || own.Incarnation != request.SourceIncarnation) return;
-        if (_simulation.Options.Mutant == Mutant.CopyBeforeReceipt)
-        {
-            Send(hosted, send.Site, request with { Copy = _earlyCopies[group].Log }, _earlyCopies[group].State);
-            return;
-        }
-
-        // States are read after the log, and only under a valid fence; writes continue meanwhile.
-        var log = own.Log(group).Copy().UpTo(request.After);
-        _world.At(_world.Between(0, 500), () => Run(() =>
-        {
-            if (own.IsDown || own.Incarnation != request.SourceIncarnation || own.Log(group).FenceEpoch != request.Epoch) return;
-            var copied = own.State(group).Copy();
-            if (hosted.Holder.OnCopyAdvanced(send.Site, request.Attempt, MachineNow))
-                Send(hosted, send.Site, request with { Copy = log }, copied);
-        }));
-    }
-
-    private void Send(HostedGroup hosted, SiteId site, StoreRequest request, GroupState? copied) =>
-        _simulation.Links.Send(Site.Value, site.Value, () => _simulation.Deliver(Site, site, hosted.Holder.Group, request, copied, reply =>
-            _simulation.Links.Send(site.Value, Site.Value, () => Run(() =>
-            {
-                if (_simulation.Options.Mutant == Mutant.DropUncommittedSuffix && request.Kind == StoreRequestKind.Fence)
-                    reply = reply with
-                    {
-                        Log = reply.Log is { } log
-                        ? log with { Entries = [.. log.Entries.Where(e => e.Sequence <= reply.Committed)] } : null
-                    };
-                hosted.Cells?.OnReply(site, request, reply);
-                hosted.Holder.OnReply(site, request, reply, MachineNow);
-                if (site == Site && request.Kind == StoreRequestKind.Append && reply.Status == LogStatus.Accepted)
-                    hosted.OwnConfirmed = Math.Max(hosted.OwnConfirmed, reply.Confirmed);
-            }))));
-
-    private void Acknowledge(HostedGroup hosted, LogEntry entry)
-    {
-        var result = hosted.Committed.Apply(entry);
-        foreach (var request in hosted.Waiting(entry.Operation))
-        {
-            _simulation.Invariants.OnAcknowledged(hosted.Holder.Group, entry.Operation);
-            Answer(request, new ClientAnswer(RecordedOutcome.Applied, result));
-        }
-    }
-
-    private void AcknowledgeEarly(HostedGroup hosted)
-    {
-        if (hosted.Holder.Phase != HolderPhase.Serving || hosted.Holder.WantedSet(MachineNow) is not { Count: 1 }
-            || hosted.Holder.Required.Count < 2) return;
-        foreach (var operation in hosted.WaitingOperations())
-            if (hosted.OwnConfirmed >= hosted.Holder.Last && hosted.Speculative.ResultOf(operation) is { } result)
-                foreach (var request in hosted.Waiting(operation))
-                {
-                    _simulation.Invariants.OnAcknowledged(hosted.Holder.Group, operation);
-                    Answer(request, new ClientAnswer(RecordedOutcome.Applied, result));
-                }
     }
 
     private void Answer(ClientRequest request, ClientAnswer answer) =>

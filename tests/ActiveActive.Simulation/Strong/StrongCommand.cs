@@ -14,6 +14,7 @@ internal static class StrongCommand
         var grains = new Option<bool>("--grains") { Description = "Calls pass admission, and grains deactivate before a handover." };
         var planned = new Option<bool>("--only-handovers") { Description = "Nothing fails, so with --grains no call may be refused." };
         var stalls = new Option<bool>("--only-stalls") { Description = "Things only stall, so no hold and no activation may end." };
+        var outages = new Option<bool>("--outages") { Description = "The other faults come while sites are without the arbiter." };
         var silos = ScheduleOptions.Silos();
         var sites = ScheduleOptions.Sites();
         var groups = new Option<int>("--groups") { Description = "Ownership groups.", DefaultValueFactory = _ => 2 };
@@ -22,7 +23,7 @@ internal static class StrongCommand
         var trace = ScheduleOptions.Trace();
         var command = new Command(
             "strong", "Strong state: ownership, fencing, synchronous replication.") { seed, schedules, seconds, silos, groups, mutant,
-            forgets, cells, grains, planned, stalls, sites, stores, workers, trace };
+            forgets, cells, grains, planned, stalls, outages, sites, stores, workers, trace };
         command.SetAction(result =>
         {
             var options = new StrongOptions(result.GetValue(seed), result.GetValue(mutant))
@@ -35,6 +36,7 @@ internal static class StrongCommand
                 HasCells = result.GetValue(cells),
                 Trace = result.GetValue(trace),
                 HasGuests = result.GetValue(grains),
+                HasOutages = result.GetValue(outages),
                 OnlyStalls = result.GetValue(stalls),
                 OnlyHandOvers = result.GetValue(planned),
             };

@@ -69,6 +69,21 @@ public sealed record StrongOptions(int Seed, Mutant Mutant = Mutant.None)
     /// </summary>
     public bool OnlyStalls { get; init; }
 
+    /// <summary>
+    /// The arbiter is down, full or cut off from a site, for long, and silos join. Then every group is served throughout (S6).
+    /// </summary>
+    public bool OnlyTheArbiterFails { get; init; }
+
+    /// <summary>One site after another loses the arbiter, often during a handover, so that the other faults meet heartbeats.</summary>
+    public bool HasOutages { get; init; }
+
+    /// <summary>In every fourth mixed schedule they are off, as beside a silo of 0.2.0.</summary>
+    internal bool HasHeartbeats => OnlyTheArbiterFails || HasOutages || Seed / 4 % 4 != 0;
+
+    internal bool KeepsHolds => OnlyStalls || OnlyTheArbiterFails;
+
+    internal bool IsCalm => KeepsHolds || OnlyHandOvers;
+
     /// <summary>Keeps the events as text.</summary>
     public bool Trace { get; init; }
 }

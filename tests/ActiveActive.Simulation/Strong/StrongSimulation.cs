@@ -23,16 +23,16 @@ public sealed class StrongSimulation
     {
         Options = options;
         Sites = [.. Enumerable.Range('a', options.Sites).Select(letter => SiteId.Parse($"{(char)letter}"))];
-        World = new World(options.Seed, options.Trace) { IsCalm = options.OnlyHandOvers || options.OnlyStalls };
+        World = new World(options.Seed, options.Trace) { IsCalm = options.IsCalm };
         Timings = new LeaseTimings
         {
             // A small margin exposes more bugs; it is legal as long as the timings validate.
             Margin = TimeSpan.FromMilliseconds(World.Chance(0.5) ? 50 : 500),
             JoinTimeout = TimeSpan.FromSeconds(3),
             // Faults last up to 14 s, and many of them should outlast the patience.
-            StallTolerance = options.OnlyStalls ? new LeaseTimings().StallTolerance : TimeSpan.FromSeconds(options.Seed % 5),
+            StallTolerance = options.KeepsHolds ? new LeaseTimings().StallTolerance : TimeSpan.FromSeconds(options.Seed % 5),
             // No rebalancing when only the site link fails: no group may move then.
-            RebalanceAfter = TimeSpan.FromSeconds(options.OnlyTheSiteLinkFails || options.OnlyStalls ? 0 : options.Seed % 2),
+            RebalanceAfter = TimeSpan.FromSeconds(options.OnlyTheSiteLinkFails || options.KeepsHolds ? 0 : options.Seed % 2),
         };
         Invariants = new Invariants(this);
         if (options.HasCells)
@@ -173,6 +173,13 @@ public sealed class StrongSimulation
         return recorded is null || World.Chance(0.25) ? World.Pick(alive) : recorded;
     }
 
+    internal void AddSilo(SiteId site)
+    {
+        var name = $"{site}{1 + _processes.Count(other => other.Site == site)}";
+        _runs.Add(name, 0);
+        _processes.Add(new SimulatedSilo(this, site, name, 0));
+    }
+
     /// <summary>Starts the next run of a silo, after a moment.</summary>
     internal void Restart(SimulatedSilo process)
     {
@@ -205,6 +212,9 @@ public sealed class StrongSimulation
     {
         var (record, history) = (Invariants.Record(group), Cells!.History(group));
         var session = record.Holder is { } holder ? Arbiter.Register.Read(OwnershipKeys.Session(holder.Site, holder.Silo)) : null;
+        // The command refuses this too. When healing, that holder has lost its store.
+        if (!IsHealing && session is not null && OwnershipRecords.DecodeSession(session.Value.Span).HeartbeatSites?.Contains(site) == false)
+            return;
         World.Note("forced", group.Value, () => $"{group} to {site}");
         Arbiter.Apply(OwnershipOperations.ForceTakeOver(
             group, Arbiter.Register.Read(OwnershipKeys.Group(group)), session, record.Epoch, Store(site).Member, "operator", "a drill",
@@ -220,11 +230,7 @@ public sealed class StrongSimulation
             creation, new(group), Sites.Select(site => Store(site, NumberOf(site, new(group))).Member), Sites[group % Sites.Count])));
         if (Options.TakeOversByHand) SayTakeOvers(isAutomatic: false);
         foreach (var site in Sites)
-            for (var i = 1; i <= Options.SilosPerSite; i++)
-            {
-                _runs[$"{site}{i}"] = 0;
-                _processes.Add(new SimulatedSilo(this, site, $"{site}{i}", 0));
-            }
+            for (var i = 1; i <= Options.SilosPerSite; i++) AddSilo(site);
 
         for (var i = 0; i < Options.Clients && Cells is null; i++) _clients.Add(new SimulatedClient(this, $"c{i}", _history));
         new FaultPlan(this).Begin();
@@ -241,6 +247,7 @@ public sealed class StrongSimulation
         World.IsCalm = true;
         Links.Heal();
         Arbiter.IsDown = false;
+        Arbiter.IsFull = false;
         if (Options.TakeOversByHand) SayTakeOvers(isAutomatic: true);
         foreach (var site in Sites) SetRemoved(site, false);
         foreach (var store in _stores) (store.IsDown, store.Slowness) = (false, 0);

@@ -10,7 +10,8 @@ public sealed class SuspensionTests
     [Fact]
     public async Task Grains_ArbiterIsAwayForMoreThanALease_WaitAndGoOn()
     {
-        await using var sites = await GuestSites.StartAsync();
+        // Format 1 has no heartbeats.
+        await using var sites = await GuestSites.StartAsync(silo => silo.Configure<StrongStateOptions>(strong => strong.Format = 1));
         var grains = sites.Sites.A.Grains;
         Script<Declared>[] scripts = [grains.Script<Declared>("holder"), grains.Script<Declared>("guest")];
         var before = await Task.WhenAll(scripts.Select((script, silo) => sites.ActivateAsync(silo, script)));

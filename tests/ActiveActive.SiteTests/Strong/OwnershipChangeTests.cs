@@ -52,12 +52,12 @@ public sealed class OwnershipChangeTests
     }
 
     /// <summary>
-    /// F8, S4, S6: a holder that cannot reach the arbiter reads and writes until the end of its lease and not a moment longer.
+    /// F8, S4, S6: a holder with neither the arbiter nor heartbeats reads and writes until the end of its lease and not a moment longer.
     /// </summary>
     [Fact]
     public async Task HolderIsCutFromTheArbiter_AfterItsLease_RefusesWhileAnotherServes()
     {
-        await using var world = await StrongWorld.StartAsync(timings: ShortLease);
+        await using var world = await StrongWorld.StartAsync(timings: ShortLease, configure: WithoutHeartbeats);
         var key = world.KeyAt("a-2");
         var group = world.GroupOf(key);
         var grain = GrainOf(world["a-2"], key);
@@ -89,7 +89,7 @@ public sealed class OwnershipChangeTests
     [Fact]
     public async Task OwnershipIsLost_InACallThatHasWritten_TheOutcomeIsUnknown()
     {
-        await using var world = await StrongWorld.StartAsync(silosAtA: 1, timings: ShortLease);
+        await using var world = await StrongWorld.StartAsync(silosAtA: 1, timings: ShortLease, configure: WithoutHeartbeats);
         var key = world.KeyAt("a-1");
         var (added, go) =
             (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
@@ -133,7 +133,7 @@ public sealed class OwnershipChangeTests
 
     /// <summary>F10: without an arbiter nobody serves after the lease, and says so.</summary>
     [Fact]
-    public async Task ArbiterIsGone_AfterTheLease_CallsAreRefusedAsKnownNotApplied()
+    public async Task ArbiterAndLinkAreGone_AfterTheLease_CallsAreRefusedAsKnownNotApplied()
     {
         await using var world = await StrongWorld.StartAsync(silosAtA: 1, timings: ShortGrace);
         var key = world.KeyAt("a-1");
@@ -141,10 +141,12 @@ public sealed class OwnershipChangeTests
         await grain.AddAsync(1, default).WaitAsync(Limit);
 
         world.Arbiter.OnCall = _ => ArbiterFault.Refuse;
+        world.CutLink();
         await Until.TrueAsync("nobody to serve", () => world.ServerOf(world.GroupOf(key)) is null);
         var refusal = await Assert.ThrowsAnyAsync<ActiveActiveException>(() => grain.AddAsync(1, default).WaitAsync(Limit));
         Assert.Equal(CallOutcome.NotApplied, refusal.Outcome);
 
+        world.HealLink();
         world.Arbiter.OnCall = null;
         await world.UntilAsync("somebody serves again", () => world.ServerOf(world.GroupOf(key)) is not null);
         Assert.Equal(1, await Retry.UntilOwnedAsync(() => GrainOf(world[world.ServerOf(world.GroupOf(key))!.Name], key).GetAsync()));
@@ -253,4 +255,6 @@ public sealed class OwnershipChangeTests
 
         Assert.Equal(20, await Retry.UntilOwnedAsync(() => GrainOf(world["b-1"], key).GetAsync()));
     }
+
+    private static void WithoutHeartbeats(StrongStateOptions options) => options.Format = 1;
 }

@@ -16,7 +16,6 @@ internal sealed class OwnershipBench
 
     private readonly List<OwnershipOutput> _waiting = [];
     private readonly Dictionary<OwnershipOutput, MonotonicTime> _askedAt = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<SiteId, GroupLog> _logs = new() { [A] = new("a0"), [B] = new("b0"), [C] = new("c0") };
     private readonly List<GroupHolder> _holders = [];
     private int _operations;
 
@@ -31,6 +30,8 @@ internal sealed class OwnershipBench
     public LeaseTimings Timings { get; }
 
     public SiloOwnership Ownership { get; init; }
+
+    public Dictionary<SiteId, GroupLog> Logs { get; init; } = new() { [A] = new("a0"), [B] = new("b0"), [C] = new("c0") };
 
     public MonotonicTime Now { get; private set; } = new(TimeSpan.FromHours(1));
 
@@ -58,6 +59,9 @@ internal sealed class OwnershipBench
 
     /// <summary>Whether the other site's store answers.</summary>
     public bool IsPeerSilent { get; set; }
+
+    /// <summary>Whether requests to the arbiter end without an answer, and without effect.</summary>
+    public bool IsArbiterSilent { get; set; }
 
     public static ArbiterRegister NewArbiter()
     {
@@ -102,7 +106,7 @@ internal sealed class OwnershipBench
     /// <summary>The holder of a later epoch fences site b's store, and this one hears of it from a trim.</summary>
     public void Fence()
     {
-        _logs[B].Fence("b0", Holder.Epoch.Next, "n9");
+        Logs[B].Fence("b0", Holder.Epoch.Next, "n9");
         Holder.OnCheckpointed(B, 0);
         Collect();
     }
@@ -139,8 +143,11 @@ internal sealed class OwnershipBench
             _waiting.RemoveAll(due.Contains);
             foreach (var output in due)
             {
-                if (output is ReadOwnership read) Ownership.OnRead(read.Request, Arbiter.List(OwnershipKeys.Root), Now);
-                if (output is CommitOwnership commit) Ownership.OnCommit(commit.Request, Arbiter.Apply(commit.Transaction), Now);
+                if (output is ReadOwnership read)
+                    Ownership.OnRead(read.Request, IsArbiterSilent ? ArbiterRead.Unavailable("") : Arbiter.List(OwnershipKeys.Root), Now);
+                if (output is CommitOwnership commit)
+                    Ownership.OnCommit(
+                        commit.Request, IsArbiterSilent ? ArbiterCommit.Unknown("") : Arbiter.Apply(commit.Transaction), Now);
             }
 
             Collect();
@@ -183,6 +190,7 @@ internal sealed class OwnershipBench
         {
             if (output is HoldGroup hold) _holders.Add(hold.Holder);
             else if (output is RefuseSilo refusal) Refusal = refusal.Reason;
+            else if (output is LookAtLog look) Ownership.OnLogSeen(look.Group, look.Request.ApplyTo(Logs[Ownership.Self.Site]), Now);
             else if (output is not ProbeStore) Await(output);
         }
 
@@ -210,7 +218,7 @@ internal sealed class OwnershipBench
         if (output is HolderClosed closed) Closed.Add(closed.Reason);
         if (output is not SendToStore send || (IsPeerSilent && send.Site == B)) return;
         var request = send.Request;
-        if (request.Kind == StoreRequestKind.Install) request = request with { Copy = _logs[A].Copy() };
-        holder.OnReply(send.Site, request, request.ApplyTo(_logs[send.Site]), Now);
+        if (request.Kind == StoreRequestKind.Install) request = request with { Copy = Logs[A].Copy() };
+        holder.OnReply(send.Site, request, request.ApplyTo(Logs[send.Site]), Now);
     }
 }

@@ -10,7 +10,7 @@ public sealed class StallTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly SessionRecord Silent = new("n2", 1, false) { Address = "theirs" };
 
-    private readonly Evidence _evidence = new();
+    private readonly ScriptedEvidence _evidence = new();
 
     [Theory]
     [InlineData(true, 6)]
@@ -120,22 +120,5 @@ public sealed class StallTests
         bench.Arbiter.Apply(ArbiterTransaction.Empty.Put(group.Key, group.Revision, OwnershipRecords.Encode(held)));
         PutSession(bench.Arbiter, site, "holder", session);
         return bench;
-    }
-
-    private sealed class Evidence : ILivenessEvidence
-    {
-        public bool AllAreDead { get; set; }
-
-        public bool AllAnswer { get; set; } = true;
-
-        public string Address => "ours";
-
-        public bool HasStarted => true;
-
-        public TimeSpan MemberTolerance => Stalls.Tolerance;
-
-        public bool IsDead(string address) => AllAreDead;
-
-        public bool Answers(SiteId site) => AllAnswer;
     }
 }

@@ -37,8 +37,8 @@ public sealed class AlertTests
         { Findings = ["SiteUnreached"] },
         new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe")
         { Findings = ["NotPowerSafe", "StoreMisconfigured"] },
-        new("the arbiter is silent", LoseArbiterAsync, "OwnershipGroupsUnowned", "OwnershipWritesRefused")
-        { Findings = ["ArbiterAway", "ArbiterUnanswered", "CallsFail"] },
+        new("the arbiter is silent", LoseArbiterAsync, "OwnershipArbiterAway", "OwnershipGroupsUnowned", "OwnershipWritesRefused")
+        { Findings = ["ArbiterAway", "Failsafe", "ArbiterUnanswered", "CallsFail"] },
         new("the hub is silent for long", KeepWritingAsync, "HubNotWritten")
         { Findings = ["HubNotWritten"] },
         new("the hub is back", HealHubAsync, "ReplicationLagHigh"),

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,6 +12,7 @@ internal sealed class ClusterEvidence(IServiceProvider services, GroupStores sto
 {
     private readonly ClusterMembershipOptions _options = services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
     private readonly CancellationToken _started = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
+    private readonly ConditionalWeakTable<string, SiloAddress> _parsed = [];
     private volatile IClusterMembershipService? _members;
 
     public string Address { get; } = services.GetRequiredService<ILocalSiloDetails>().SiloAddress.ToParsableString();
@@ -26,7 +28,8 @@ internal sealed class ClusterEvidence(IServiceProvider services, GroupStores sto
     public void OnJoined() => _members = services.GetRequiredService<IClusterMembershipService>();
 
     public bool IsDead(string address) =>
-        _members?.CurrentSnapshot.GetSiloStatus(SiloAddress.FromParsableString(address)) is SiloStatus.Dead or SiloStatus.None;
+        _members?.CurrentSnapshot.GetSiloStatus(_parsed.GetValue(address, SiloAddress.FromParsableString))
+            is SiloStatus.Dead or SiloStatus.None;
 
     public bool Answers(SiteId site) => stores.IsConnected(site);
 }

@@ -154,6 +154,9 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer)
     {
+        // Before every check that needs the arbiter.
+        var outage = new StartDuringOutage(Engine, _arbiter, _logger);
+        observer.Subscribe(nameof(StartDuringOutage), ServiceLifecycleStage.RuntimeStorageServices - 5, outage.WaitAsync);
         // Before the stores are touched: a silo that is refused leaves no trace.
         observer.Subscribe(nameof(SiteAdmission), ServiceLifecycleStage.RuntimeStorageServices - 2, _admission.CheckSitesAsync);
         // Before the silo can host a grain: an unsuitable store fails startup.

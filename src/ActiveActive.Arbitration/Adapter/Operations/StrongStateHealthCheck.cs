@@ -12,11 +12,12 @@ internal sealed class StrongStateHealthCheck(StrongStateRuntime runtime) : IHeal
         var timings = runtime.Engine.Options.Timings;
         if (runtime.Engine.Stores.Each.Select(store => DurableStrongStore.Behind(store)?.Admission.Mismatch).Max() is { } mismatch)
             return Task.FromResult(HealthCheckResult.Unhealthy(mismatch));
-        if (snapshot.Age > timings.HolderSpan)
+        if (snapshot.Age > timings.HolderSpan || runtime.Engine.IsArbiterAway)
         {
             // Not unready: everything else still works, and an arbiter outage would take every silo of every site out of service.
-            return Task.FromResult(
-                HealthCheckResult.Degraded("the arbiter has not responded for a full lease: strong state is closed here."));
+            return Task.FromResult(HealthCheckResult.Degraded(snapshot.Groups.Any(group => group.IsOwnerLive)
+                ? "the arbiter takes no renewals: a second fault would stop strong state."
+                : "the arbiter has not responded for a full lease: strong state is closed here."));
         }
 
         if (runtime.Engine.Trouble is { } trouble)

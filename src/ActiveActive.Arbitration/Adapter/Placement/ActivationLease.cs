@@ -140,10 +140,11 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
         var endOfLease = Engine.Now + Engine.Options.Timings.HolderSpan;
         while (!IsLost && Engine.Now < until)
         {
+            var changed = Sublease.Changed;
             var view = Sublease.View;
             if (view.Location?.Epoch > epoch) return true;
             if (view.ValidUntil > endOfLease) break;
-            await Task.Delay(Engine.Options.TickEvery, Engine.Clock);
+            await changed.WaitAsync(LookAgain, Engine.Clock).ConfigureAwait(InTurn);
         }
 
         return false;
@@ -235,7 +236,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     {
         // A gateway would take more silence for a lost call; told to, it asks again.
         var isRouted = !_hasBegun && RequestContext.Get(StrongGroups.NotForwarded) is not null;
-        var until = isRouted || (_held is not null && Engine.LeaseRemaining > TimeSpan.Zero)
+        var until = isRouted || (_held is not null && Engine.HasLease(_held))
             ? Engine.Now + Engine.Options.ServingWait
             : PatientUntil;
         while (true)
@@ -243,7 +244,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
             var (changed, view, left) = (Sublease.Changed, Sublease.View, until - Engine.Now);
             if (IsValidIn(view)) return view;
             if (IsLost && _hasBegun) Leave(); // the next call needs another activation, whatever became of the notice
-            if (IsLost || (!_hasBegun && view.Held is not null && !Engine.HasOrExpectsLease)) throw Engine.Locator.Refusal(Group);
+            if (IsLost || (!_hasBegun && view.Held is not null && !Engine.HasOrExpectsLease(Group))) throw Engine.Locator.Refusal(Group);
             if (left <= TimeSpan.Zero)
                 throw isRouted && Engine.Locator.Redirect(Group) is NotOwnerException to ? to.BeforeCall() : Refusal();
             await changed.WaitAsync((left < LookAgain ? left : LookAgain) + TimeSpan.FromMilliseconds(1), Engine.Clock)

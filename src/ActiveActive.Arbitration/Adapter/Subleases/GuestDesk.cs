@@ -22,7 +22,7 @@ internal sealed class GuestDesk(
             lock (ownership.Gate)
             {
                 if (ownership.Machine.RosterOf(renewal.Group) is not { } roster) continue;
-                grants[i] = roster.Answer(name, renewal, ownership.Machine.LeaseDeadline, ownership.Now);
+                grants[i] = roster.Answer(name, renewal, ownership.Machine.LeaseOf(roster.Holder), ownership.Now);
                 isAwaited |= roster.Holder.Phase >= HolderPhase.Draining && !roster.IsSubleased(ownership.Now);
                 subleases[renewal.Group.Value].Follow(ownership.Now);
                 if (grants[i] is not null && renewal.Ended is not [] && ownership.FindHeld(renewal.Group) is { } held)

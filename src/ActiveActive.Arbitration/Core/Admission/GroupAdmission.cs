@@ -67,7 +67,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     {
         // A suspended grain stays, however long it takes. Its callers are told once nobody is expected to serve it soon.
         if (IsSuspended(silo, now, activation) && call.Caller != Caller.Nobody && Locate(silo, now) is { Holder: null } nowhere
-            && (!silo.HasOrExpectsLease(now) || call.Waited >= Stalls.Tolerance))
+            && (!silo.HasOrExpectsLease(group, now) || call.Waited >= Stalls.Tolerance))
             return new(RulingKind.Refuse, nowhere);
         if (activation.Sublease is (not SubleaseStanding.Lost and var standing, { } from))
             return UnderSublease(standing, from, call, activation);
@@ -97,7 +97,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
 
     private static bool IsSuspended(SiloOwnership silo, MonotonicTime now, in ActivationFacts activation) =>
         activation.Sublease?.Standing == SubleaseStanding.Paused
-        || (activation.Holder is { Phase: not HolderPhase.Closed } && now >= silo.LeaseDeadline);
+        || (activation.Holder is { Phase: not HolderPhase.Closed } holder && now >= silo.LeaseOf(holder));
 
     /// <summary>Work that began before a departure is finished here. Later work goes to the new owner, if it can.</summary>
     private static Ruling During(Departure departure, GroupLocation here, in CallFacts call, in ActivationFacts activation)
@@ -190,7 +190,9 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     };
 
     private GroupHolder? HolderIn(SiloOwnership silo, MonotonicTime now) =>
-        silo.Holders.GetValueOrDefault(group) is { Phase: not HolderPhase.Closed } holder && silo.HasOrExpectsLease(now) ? holder : null;
+        silo.Holders.GetValueOrDefault(group) is { Phase: not HolderPhase.Closed } holder && silo.HasOrExpectsLease(group, now)
+            ? holder
+            : null;
 
     private bool Begins(bool isAdmitted)
     {

@@ -21,11 +21,13 @@ namespace ActiveActive.Arbitration;
 /// <remarks>Little-endian: format 1; length and name of the cell; number of results, each length and id of the operation, length and
 /// record; number of forgotten, each length and id; length and state. Lengths are 16 bits, those of records and of the state 32. Format 2
 /// adds the term after the format; a byte before the state, 1 for a patch; and at the end the number of <see cref="Records"/>, each key,
-/// length and value.</remarks>
+/// length and value. Format 4 ends a heartbeat with one more byte, which a store may ignore.</remarks>
 [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommitBody(
     string Cell, IReadOnlyList<StoredResult> Results, IReadOnlyList<OperationId> Forgotten, ReadOnlyMemory<byte> State)
 {
+    internal const byte HeartbeatMark = 4;
+
     private const int TermBytes = 12;
 
     /// <summary>
@@ -38,6 +40,9 @@ public sealed record CommitBody(
 
     /// <summary>Results to keep outside the cell.</summary>
     public IReadOnlyList<StoredRecord> Records { get; init; } = [];
+
+    /// <summary>Whether it is a <see cref="Heartbeat"/>. Releases that would not wait for its lease cannot decode it.</summary>
+    internal bool IsHeartbeat { get; init; }
 
     internal static string TermOf(Epoch epoch, string nonce) => XxHash3
         .HashToUInt64(Encoding.UTF8.GetBytes(nonce), epoch.Value).ToString("x16", CultureInfo.InvariantCulture)[..TermBytes];
@@ -74,6 +79,7 @@ public sealed record CommitBody(
             WriteBytes(writer, record.Value.Span);
         }
 
+        if (IsHeartbeat) writer.Write([HeartbeatMark]);
         return writer.WrittenSpan.ToArray();
     }
 
@@ -96,8 +102,9 @@ public sealed record CommitBody(
         var state = reader.Bytes();
         var records = term is null ? [] : new StoredRecord[reader.ShortCount(least: StoredRecord.KeyBytes + 4)];
         for (var i = 0; i < records.Length; i++) records[i] = StoredRecord.Read(reader.Key(), reader.Bytes());
-        reader.RequireEnd();
-        return new(cell, results, forgotten, state) { Term = term, IsPatch = isPatch, Records = records };
+        var isHeartbeat = reader.Rest.Span is [HeartbeatMark] && cell == Heartbeat.Cell;
+        if (!isHeartbeat) reader.RequireEnd();
+        return new(cell, results, forgotten, state) { Term = term, IsPatch = isPatch, Records = records, IsHeartbeat = isHeartbeat };
     }
 
     private static void WriteShort(ArrayBufferWriter<byte> writer, int value)

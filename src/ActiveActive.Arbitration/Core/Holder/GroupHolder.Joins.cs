@@ -122,6 +122,8 @@ public sealed partial class GroupHolder
         // It cannot keep up with the writes: waiting for it would use ever more memory.
         JoinStage.Copying or JoinStage.Joined when Last - member.Confirmed > _limits.MaxJoinerLag
             || _kept.Sum(entry => (long)entry.Body.Length) > MostKeptBytes => true,
+        // Without it there is no lease, and without a lease it could not join again.
+        JoinStage.Joined when _isBeating => false,
         _ => member.WaitingSince is { } since && now - since >= _timings.PeerSilence,
     };
 }

@@ -17,7 +17,7 @@ public sealed partial class GroupHolder
     /// </summary>
     private void Pump(MonotonicTime now)
     {
-        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || IsSuspended) return;
+        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || IsMuted) return;
         var own = _members[_ownSite];
         var next = own.UnderWay == 0 && own.Sent < Last && IsSentTo(own) ? AppendTo(own, Last) : null;
         var reach = next?.Last ?? own.Sent;

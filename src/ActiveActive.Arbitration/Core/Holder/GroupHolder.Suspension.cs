@@ -1,8 +1,8 @@
 namespace ActiveActive.Protocol.Ownership;
 
 /// <content>
-/// A hold whose lease has lapsed is suspended (S35). It sends no entry and acknowledges none. It goes on if
-/// its silo renews the same session, which every takeover would have ended.
+/// A hold whose lease has lapsed is suspended (S35). It acknowledges nothing. It goes on if its silo renews the same session, which
+/// every takeover would have ended; or if all stores confirm a heartbeat, which a successor's would refuse.
 /// </content>
 public sealed partial class GroupHolder
 {
@@ -14,9 +14,13 @@ public sealed partial class GroupHolder
     /// <summary>As of its last input.</summary>
     internal bool IsSuspended { get; private set; }
 
+    /// <summary>Whether it sends no entries.</summary>
+    private bool IsMuted => IsSuspended && !_isBeating;
+
     private void FollowLease(MonotonicTime now)
     {
-        IsSuspended = now >= LeaseDeadline;
+        CountHeartbeat();
+        IsSuspended = now >= LeaseDeadline && now >= HeartbeatDeadline;
         if (!IsSuspended) return;
 
         // A copy would go on by itself, into a store that an operator may be giving the group to.
@@ -39,7 +43,7 @@ public sealed partial class GroupHolder
     /// <summary>A pause of this silo does not count as peer silence: their answers are waiting to be read, or nothing was sent.</summary>
     private void ExcuseAbsence(MonotonicTime now)
     {
-        var absence = now - _tickedAt - (IsSuspended ? TimeSpan.Zero : _timings.ResendEvery);
+        var absence = now - _tickedAt - (IsMuted ? TimeSpan.Zero : _timings.ResendEvery);
         _tickedAt = now;
         if (absence <= TimeSpan.Zero) return;
         foreach (var member in _members.Values) member.Excuse(absence, now);

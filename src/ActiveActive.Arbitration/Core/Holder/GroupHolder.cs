@@ -94,7 +94,7 @@ public sealed partial class GroupHolder
     public long Last => _base + _kept.Count;
 
     /// <summary>True when nothing in flight could still be committed.</summary>
-    public bool IsDrained => Phase == HolderPhase.Draining && Committed == Last && _doubts.Count == 0;
+    public bool IsDrained => Phase == HolderPhase.Draining && Committed == Last && _doubts.Count == 0 && !_owesRelease;
 
     /// <summary>
     /// The position that every required store knows is committed. Logs may be trimmed up to here, because the next holder starts after it.
@@ -108,7 +108,7 @@ public sealed partial class GroupHolder
             var place = LeastOfRequired(static member => member.KnowsCommitted);
             foreach (var member in _members.Values)
                 if (member.Stage == JoinStage.Copying && member.Confirmed < place) place = member.Confirmed;
-            return place;
+            return Math.Min(place, TrimmableBeforeHeartbeats);
         }
     }
 
@@ -157,12 +157,9 @@ public sealed partial class GroupHolder
         if (Phase == HolderPhase.Closed) return;
         FollowLease(now);
         ExcuseAbsence(now);
-        if (IsSuspended)
-        {
-            AskForFence(now);
-            return;
-        }
-
+        TickHeartbeats(now);
+        if (IsSuspended) AskForFence(now);
+        if (IsMuted) return;
         if (Phase == HolderPhase.Fencing)
         {
             if (now - _fencedAt >= _timings.ResendEvery) SendFence(now);
@@ -179,7 +176,7 @@ public sealed partial class GroupHolder
 
         if (now >= _pause?.Until) _pause = _pause.Value with { IsOver = true };
         Advance(); // a store that commits waited for may have been given up
-        if (mayBeginCopy) BeginJoins(now);
+        if (mayBeginCopy && !IsSuspended) BeginJoins(now);
         Pump(now);
     }
 
@@ -223,12 +220,14 @@ public sealed partial class GroupHolder
                 OnJoinBegun(member, request, reply, now);
                 break;
             case StoreRequestKind.Trim:
+                if (reply.Status == LogStatus.Accepted) member.Trimmed = Math.Max(member.Trimmed, reply.Confirmed);
                 break;
             default:
                 OnInstalled(member, request, reply, now);
                 break;
         }
 
+        FollowLease(now);
         Advance();
         Pump(now);
     }
@@ -305,6 +304,7 @@ public sealed partial class GroupHolder
         // The rest may or may not have been acknowledged: it is committed again, under this epoch, before anything is served.
         _kept.AddRange(log.Entries.Where(e => e.Sequence > log.Committed).Select(e => e with { Epoch = Epoch }));
         _found = Last;
+        InheritHeartbeats(log, now);
         foreach (var member in _members.Values) member.Confirmed = Committed;
         _output.Add(new HolderRecovered(log));
         Advance();
@@ -382,7 +382,7 @@ public sealed partial class GroupHolder
         }
 
         // All recovered entries precede all submitted ones, and nothing is submitted before the phase changes.
-        if (Phase == HolderPhase.Recovering && Committed == Last)
+        if (Phase == HolderPhase.Recovering && Committed == Last && _predecessorUntil is null)
         {
             Phase = HolderPhase.Serving;
             _output.Add(new HolderServing());

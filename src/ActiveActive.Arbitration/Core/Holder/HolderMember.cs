@@ -25,6 +25,9 @@ internal sealed class HolderMember(SiteId site)
     /// <summary>How far it has been told that it may trim.</summary>
     public long KnowsTrimmable { get; set; }
 
+    /// <summary>How far it has said that it has trimmed.</summary>
+    public long Trimmed { get; set; }
+
     /// <summary>Requests up to this one are void: the store has since been dropped, and its content may have changed.</summary>
     public long VoidUpTo { get; set; }
 

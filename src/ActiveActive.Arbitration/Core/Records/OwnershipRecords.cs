@@ -140,6 +140,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsGivingUp { get; set; }
 
+    /// <summary>The sites whose stores must confirm its heartbeats; null for older code, which neither writes nor reads any.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<SiteId>? HeartbeatSites { get; set; }
+
     /// <summary>Whether the silo agrees to format 2 of strong state.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool TakesFormatTwo { get; set; }

@@ -27,6 +27,8 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
 
     public bool SaysLeaving { get; private set; }
 
+    public IReadOnlyList<SiteId> HeartbeatSites { get; private set; } = [];
+
     /// <summary>What it records as the installation's rule; null if nothing.</summary>
     public byte[]? Affinity { get; private set; }
 
@@ -40,6 +42,7 @@ internal sealed class OwnershipPlan(long attempt, MonotonicTime sentAt)
     public void RenewSession(string key, ArbiterRevision expected, SessionRecord session)
     {
         (EndsSession, SaysLeaving) = (session.IsTombstone, session.IsLeaving);
+        HeartbeatSites = session.HeartbeatSites ?? [];
         _keys.Add(key);
         Transaction = Transaction.Put(key, expected, OwnershipRecords.Encode(session));
     }

@@ -18,7 +18,7 @@ public sealed partial class SiloOwnership
 
     /// <summary>Its other silos that are live, in any site.</summary>
     internal IEnumerable<SeenSession> OtherSilos(MonotonicTime now) =>
-        _view.Sessions.Where(s => s.Key != _sessionKey && s.IsLive(now, _timings));
+        _view.Sessions.Where(s => s.Key != _sessionKey && Runs(s, now));
 
     /// <summary>Whether all silos of this site do. An older one could be handed a group, and would know nothing of its guests.</summary>
     internal bool SiteHasSubleases(MonotonicTime now) =>
@@ -53,7 +53,7 @@ public sealed partial class SiloOwnership
     {
         foreach (var (group, roster) in _rosters)
         {
-            if (roster.Tick(now) && Serves(group, now) && !_isLeaving) _output.Add(new RenewEpoch(group));
+            if (roster.Tick(now) && MayHandOver(group, now) && !_isLeaving) _output.Add(new RenewEpoch(group));
             if (roster.Holder.Phase == HolderPhase.Closed && !roster.IsSubleased(now)) _rosters.Remove(group);
         }
     }

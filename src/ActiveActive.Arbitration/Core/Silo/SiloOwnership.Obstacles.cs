@@ -4,8 +4,7 @@ namespace ActiveActive.Protocol.Ownership;
 public sealed partial class SiloOwnership
 {
     /// <summary>The groups with no holder, or an unresponsive one.</summary>
-    public IEnumerable<GroupId> Unowned(MonotonicTime now) =>
-        _view.Groups.Where(group => _view.Group(group).Record.Holder is not { } holder || !IsLive(holder, now));
+    public IEnumerable<GroupId> Unowned(MonotonicTime now) => _view.Groups.Where(group => !HasLiveHolder(group, now));
 
     /// <summary>
     /// What keeps this silo from taking a group that nobody holds, as the end of a sentence; null when nothing does and it is about to.
@@ -26,7 +25,7 @@ public sealed partial class SiloOwnership
             return IsFar(_self.Site) ? "its site is far" : $"its site was removed: 'client sites register {_self.Site}' undoes that";
         if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
             return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
-        if (record.Holder is { } silent && SessionOf(silent) is { } session && IsStalled(session, now))
+        if (record.Holder is { } silent && HolderSession(group) is { } session && IsStalled(session, now))
             return $"its holder {silent.Silo} may only be slow, and is waited for";
         return IsInDoubt(group) ? "a change to it has an unknown outcome" : null;
     }

@@ -44,7 +44,8 @@ public sealed partial class SiloOwnership
 
     /// <summary>The silo that a handover to a site would choose now; null when none is possible.</summary>
     internal SiloIncarnation? TargetOf(GroupId group, SiteId site, MonotonicTime now, Predicate<string>? among = null) =>
-        Serves(group, now) && (site == _self.Site || _members.Contains(site)) && _view.Group(group).Record.InSync.Any(m => m.Site == site)
+        MayHandOver(group, now) && (site == _self.Site || _members.Contains(site))
+        && _view.Group(group).Record.InSync.Any(m => m.Site == site)
             ? Candidate(group, site, now, among) : null;
 
     /// <summary>Whether a silo other than this one is live, in any site.</summary>
@@ -64,7 +65,7 @@ public sealed partial class SiloOwnership
     /// <summary>The same, to what <see cref="TargetOf"/> has chosen or to this silo itself.</summary>
     internal bool HandOver(GroupId group, SiloIncarnation? target, MonotonicTime now)
     {
-        if (target is null || !Serves(group, now)) return false;
+        if (target is null || !MayHandOver(group, now)) return false;
         _handOvers[group] = target;
         _holders[group].Drain();
         Propose(now);
@@ -82,6 +83,8 @@ public sealed partial class SiloOwnership
         GiveAway(now);
         Propose(now);
     }
+
+    private bool MayHandOver(GroupId group, MonotonicTime now) => now < _deadline && Serves(group, now);
 
     /// <summary>Repeated periodically, to catch groups that were still recovering or that another leaving silo handed over.</summary>
     private void GiveAway(MonotonicTime now)
@@ -115,7 +118,7 @@ public sealed partial class SiloOwnership
     /// </summary>
     private void Rebalance(MonotonicTime now)
     {
-        if (_isLeaving || _handOvers.Count > 0 || now - _rebalancedAt < _timings.RenewEvery) return;
+        if (_isLeaving || _handOvers.Count > 0 || IsArbiterAway(now) || now - _rebalancedAt < _timings.RenewEvery) return;
         _rebalancedAt = now;
         if (SendHome(now) || _timings.RebalanceAfter == TimeSpan.Zero) return;
         foreach (var group in _holders.Keys.Order(Comparer<GroupId>.Create((x, y) => x.Value.CompareTo(y.Value))))
@@ -151,14 +154,15 @@ public sealed partial class SiloOwnership
                 Address = Evidence?.Address,
                 IsStarting = Evidence is not null && !_isReady,
                 IsGivingUp = _stores.AreFailing(now),
+                HeartbeatSites = Evidence is null || isDone ? null : _members,
                 TakesFormatTwo = TakesFormatTwo,
                 HasSubleases = HasSubleases,
                 HomeSite = HomeSite,
                 Stores = _stores.Working is not 1 and var stores ? stores : null,
                 Sites = _sites.Count > 2 || _view.Sites?.Known.All(_sites.Contains) == false ? _sites : null,
             });
-        // A silo whose own store is silent must not drop the others from a set.
-        if (_hasSession && !isDone && _stores.AreFresh(now))
+        // A silo whose own store is silent must not drop the others from a set. Without the arbiter, changes would only stay in doubt.
+        if (_hasSession && !isDone && _stores.AreFresh(now) && !IsArbiterAway(now))
         {
             CancelHopelessHandOvers(now);
             PlanHeldGroups(plan, now);
@@ -182,6 +186,7 @@ public sealed partial class SiloOwnership
     {
         _nextAttempt = plan.Attempt;
         _outstanding = plan;
+        _promisedSites.UnionWith(plan.HeartbeatSites);
         _outstandingRequest = ++_nextRequest;
         _renewedAt = now;
         _isUrgent = false;
@@ -318,11 +323,11 @@ public sealed partial class SiloOwnership
         if (others.Length > 0) plan.ChangeGroup(group, revision, record.With(others) with { Epoch = record.Epoch.Next, Holder = null });
     }
 
-    private bool IsInDoubt(GroupId group) => _doubts.Any(d => d.Groups.ContainsKey(group));
+    private bool IsInDoubt(GroupId group) => _doubts.About(group).Any();
 
     private Claim? ClaimOf(GroupId group, GroupRecord record, MonotonicTime now)
     {
-        var claim = Judge(record, now);
+        var claim = Judge(group, record, now);
         if (claim is null)
         {
             _claimableSince.Remove(group);
@@ -335,7 +340,7 @@ public sealed partial class SiloOwnership
         return now - since.At >= Patience(group, record, now) ? claim : null;
     }
 
-    private Claim? Judge(GroupRecord record, MonotonicTime now)
+    private Claim? Judge(GroupId group, GroupRecord record, MonotonicTime now)
     {
         if (record.Holder == _self) return new(null, false);
         if (LeavesToOthers(record)) return null;
@@ -343,7 +348,7 @@ public sealed partial class SiloOwnership
         if (!MayTakeFrom(holder.Site)) return null;
         if (_view.Session(holder.Site, holder.Silo) is not { } session) return null;
         if (session.Record.Nonce != holder.Nonce || session.Record.IsTombstone) return new(session, false);
-        return session.IsExpired(now, _timings) && !IsStalled(session, now) ? new(session, true) : null;
+        return session.IsExpired(now, _timings) && !IsLiveOrStalled(HolderSession(group)!, now) ? new(session, true) : null;
     }
 
     /// <summary>Operators may have reserved the right to declare a site lost.</summary>
@@ -369,6 +374,7 @@ public sealed partial class SiloOwnership
 
     private SiloIncarnation? Candidate(GroupId group, SiteId site, MonotonicTime now, Predicate<string>? among = null) => _view.Sessions
         .Where(s => s.Site == site && s.Silo != _self.Silo && s.Stays(now, _timings) && s.Reaches(_view.Group(group).Record))
+        .Where(s => s.Record.HeartbeatSites is not null || !_holders[group].MayHaveHeartbeatAt(site))
         .Where(s => among?.Invoke(s.Silo) != false)
         .OrderByDescending(s => IsReady(s, now)).ThenBy(s => Weight(group, s.Silo)).ThenBy(s => s.Silo, StringComparer.Ordinal)
         .Select(s => new SiloIncarnation(s.Site, s.Silo, s.Record.Nonce)).FirstOrDefault();

@@ -19,19 +19,33 @@ public sealed partial class SiloOwnership
     internal void OnStoreRefused(int store) => _isUrgent |= _stores.OnRefused(store);
 
     /// <summary>
-    /// Whether calls are worth keeping here. They are not in a site that has lost the others together with its lease: those take over.
+    /// Whether a group's calls are worth keeping here. They are not in a site that has lost the others together with its lease: those
+    /// take over.
     /// </summary>
-    internal bool HasOrExpectsLease(MonotonicTime now) =>
-        now < _deadline || (now < _deadline + _timings.StallTolerance && HearsSitesOf(OtherSilos(_view.ListedAt)));
+    internal bool HasOrExpectsLease(GroupId group, MonotonicTime now)
+    {
+        if (now < _deadline) return true;
+        var end = _holders.TryGetValue(group, out var own) ? own.HeartbeatDeadline : _logs.AdvancedAt(group) + _timings.HolderSpan;
+        var lapse = now - (end > _deadline ? end : _deadline);
+        return !HasEnded && (lapse < TimeSpan.Zero || (lapse < _timings.StallTolerance && HearsSitesOf(OtherSilos(_view.ListedAt))));
+    }
 
     /// <summary>Whether no silo of another site renews, and none is waited for.</summary>
     internal bool IsLost(SiteId site, MonotonicTime now) =>
-        now < _deadline && !_view.Sessions.Any(session => session.Site == site && IsLiveOrStalled(session, now));
+        now < _deadline && !_view.Sessions.Any(session => session.Site == site && (IsLiveOrStalled(session, now) || Runs(session, now)));
 
-    /// <summary>Whether a group's holder is another silo of this site, which is silent and may yet be voted out.</summary>
-    internal bool HasStalledHolder(GroupId group, MonotonicTime now) =>
-        now < _deadline && _view.Find(group)?.Holder is { } holder && holder.Site == _self.Site && holder != _self
-        && SessionOf(holder) is { } session && session.IsExpired(now, _timings) && IsStalled(session, now);
+    /// <summary>The groups whose holder is another silo of this site, which is silent and may yet be voted out.</summary>
+    internal IEnumerable<GroupId> GroupsOfStalledHolders(MonotonicTime now)
+    {
+        if (now >= _deadline || !_view.Sessions.Any(IsOverdue)) return [];
+        return _view.Groups.Where(group => HolderSession(group) is { } session && IsOverdue(session) && IsStalled(session, now));
+
+        bool IsOverdue(SeenSession session) =>
+            session.Site == _self.Site && session.Key != _sessionKey && !session.Record.IsTombstone && session.IsExpired(now, _timings);
+    }
+
+    private bool IsVotedOut(SeenSession session) =>
+        session.Site == _self.Site && session.Record.Address is { } address && Evidence?.IsDead(address) == true;
 
     private SeenSession? SessionOf(SiloIncarnation silo) =>
         _view.Session(silo.Site, silo.Silo) is { } session && session.Record.Nonce == silo.Nonce ? session : null;
@@ -41,15 +55,13 @@ public sealed partial class SiloOwnership
     /// <summary>Whether the silo of an expired session is still waited for.</summary>
     private bool IsStalled(SeenSession session, MonotonicTime now)
     {
-        if (Evidence is null || session.Record.IsTombstone) return false;
-        var isNeighbour = session.Site == _self.Site;
-        if (isNeighbour && session.Record.Address is { } address && Evidence.IsDead(address)) return false;
+        if (Evidence is null || session.Record.IsTombstone || IsVotedOut(session)) return false;
         if (_hasSession && (now >= _deadline || now - _watchingSince < RenewalSeenWithin)) return true;
         if (session.Record is { Address: null } or { IsGivingUp: true }) return false;
 
         var overdue = now - (session.SeenAt > _watchingSince ? session.SeenAt : _watchingSince) - _timings.ChallengerSpan;
         // Its own site sees what becomes of it, and takes over first.
-        return isNeighbour || _view.Sessions.Any(other => other.Site == session.Site && other.Stays(now, _timings))
+        return session.Site == _self.Site || _view.Sessions.Any(other => other.Site == session.Site && other.Stays(now, _timings))
             ? overdue < Evidence.MemberTolerance
             : overdue < _timings.StallTolerance && Evidence.Answers(session.Site);
     }

@@ -31,7 +31,7 @@ public sealed partial class SiloOwnership
     private readonly Dictionary<GroupId, GroupHolder> _holders = [];
     private readonly Dictionary<GroupId, Epoch> _opened = [];
     private readonly HashSet<GroupId> _diverged = [];
-    private readonly List<OwnershipPlan> _doubts = [];
+    private readonly PlansInDoubt _doubts = new();
     private readonly List<OwnershipOutput> _output = [];
 
     private MonotonicTime _probedAt = MonotonicTime.Never;
@@ -63,6 +63,7 @@ public sealed partial class SiloOwnership
         (_self, _sites, _timings, _limits) = (self, sites, timings, limits ?? AppendLimits.Default);
         _sessionKey = OwnershipKeys.Session(self.Site, self.Silo);
         _stores = new(self.Site, timings);
+        _logs = new(timings);
         _members = [.. sites];
     }
 
@@ -73,7 +74,7 @@ public sealed partial class SiloOwnership
     public bool HasEnded { get; private set; }
 
     /// <summary>
-    /// Until when this silo may read and acknowledge, on its own clock. Ask before every read, at the instant of the read.
+    /// Until when its session lets this silo read and acknowledge, on its own clock. Ask before every read, at the instant of the read.
     /// </summary>
     public MonotonicTime LeaseDeadline => _deadline;
 
@@ -82,7 +83,7 @@ public sealed partial class SiloOwnership
 
     /// <summary>Whether the group may be read and written here at this instant.</summary>
     public bool Serves(GroupId group, MonotonicTime now) =>
-        now < _deadline && _holders.TryGetValue(group, out var holder) && holder.Phase == HolderPhase.Serving;
+        _holders.TryGetValue(group, out var holder) && holder.Phase == HolderPhase.Serving && now < LeaseOf(holder);
 
     /// <summary>What this silo knows of a group, for redirects; null when it knows nothing.</summary>
     public GroupRecord? RecordOf(GroupId group) => _view.Find(group);
@@ -99,13 +100,13 @@ public sealed partial class SiloOwnership
     /// <summary>Where a call for a group should go, as far as this silo knows.</summary>
     public GroupLocation Locate(GroupId group, MonotonicTime now)
     {
-        if (_holders.TryGetValue(group, out var holder) && holder.Phase != HolderPhase.Closed && HasOrExpectsLease(now))
+        if (_holders.TryGetValue(group, out var holder) && holder.Phase != HolderPhase.Closed && HasOrExpectsLease(group, now))
             return new(GroupWhereabouts.Here, _self, holder.Epoch);
         // A silo that has not heard from the arbiter for a whole lease cannot know who holds one.
-        if (now - _view.ListedAt >= _timings.ChallengerSpan && !HasOrExpectsLease(now))
+        if (now - _view.ListedAt >= _timings.ChallengerSpan && !HasOrExpectsLease(group, now))
             return new(GroupWhereabouts.ArbiterSilent, null, default);
-        if (_view.Find(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
-        return record.Holder is { } other && other != _self && SessionOf(other) is { } session && IsLiveOrStalled(session, now)
+        if (PresumedRecord(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
+        return record.Holder is { } other && other != _self && HolderSession(group) is { } session && IsLiveOrStalled(session, now)
             ? new(GroupWhereabouts.Elsewhere, other, record.Epoch)
             : new(GroupWhereabouts.Nobody, null, record.Epoch);
     }
@@ -121,7 +122,7 @@ public sealed partial class SiloOwnership
 
     /// <summary>Sites with a known silo; with <paramref name="now"/>, only those with a silo live at that time.</summary>
     internal IReadOnlyList<SiteId> SitesWithSilos(MonotonicTime? now = null) =>
-        [.. _view.Sessions.Where(s => now is not { } at || s.IsLive(at, _timings)).Select(s => s.Site).Distinct().Order()];
+        [.. _view.Sessions.Where(s => now is not { } at || Runs(s, at)).Select(s => s.Site).Distinct().Order()];
 
     /// <summary>Whether groups are taken over from other sites.</summary>
     internal TakeOverRule TakeOvers => _view.TakeOvers;
@@ -162,6 +163,7 @@ public sealed partial class SiloOwnership
     public void Tick(MonotonicTime now)
     {
         if (HasEnded) return;
+        TickFailsafe(now);
         TickHolders(now);
         TickRosters(now);
         ForgetClosed();
@@ -211,6 +213,7 @@ public sealed partial class SiloOwnership
     {
         if (HasEnded || request != _outstandingRequest || _outstanding is not { } plan) return;
         _outstanding = null;
+        if (commit.Status is ArbiterCommitStatus.Unknown or ArbiterCommitStatus.Unavailable) _failedAt = plan.SentAt;
         switch (commit.Status)
         {
             case ArbiterCommitStatus.Committed:
@@ -242,6 +245,7 @@ public sealed partial class SiloOwnership
         // All other in-doubt transactions compare an outdated session revision, so they can never be applied.
         _doubts.Clear();
         if (_hasSession && plan.SentAt >= _deadline) _watchingSince = plan.SentAt;
+        _promisedSites.IntersectWith(plan.HeartbeatSites);
         _session = revision;
         _hasSession = true;
         var deadline = plan.SentAt + _timings.HolderSpan;
@@ -272,7 +276,7 @@ public sealed partial class SiloOwnership
             return;
         }
 
-        var applied = _doubts.Append(_outstanding).FirstOrDefault(p => p?.Attempt == seen.Record.Renewals);
+        var applied = _outstanding?.Attempt == seen.Record.Renewals ? _outstanding : _doubts.Find(seen.Record.Renewals);
         if (applied is null)
         {
             // Not one of this silo's still applicable transactions: the arbiter has lost data, or someone else uses the nonce.
@@ -323,7 +327,7 @@ public sealed partial class SiloOwnership
     }
 
     private IReadOnlyList<IReadOnlyList<InSyncMember>> DoubtsAbout(GroupId group) =>
-        [.. _doubts.Append(_outstanding).Where(p => p is not null && p.Groups.ContainsKey(group)).Select(p => p!.Groups[group].InSync)];
+        [.. _doubts.About(group).Append(_outstanding?.Groups.GetValueOrDefault(group)).OfType<GroupRecord>().Select(one => one.InSync)];
 
     private void Probe(MonotonicTime now)
     {

@@ -82,7 +82,7 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
 
     /// <param name="silo">Names one run of the sender.</param>
     /// <param name="renewal">What it has sent.</param>
-    /// <param name="deadline">The end of this silo's lease.</param>
+    /// <param name="deadline">The end of the hold's lease.</param>
     /// <param name="now">The present.</param>
     /// <returns>Null if the renewal is for another hold, or was overtaken.</returns>
     public Grant? Answer(string silo, Renewal renewal, MonotonicTime deadline, MonotonicTime now)

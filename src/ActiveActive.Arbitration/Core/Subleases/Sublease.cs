@@ -28,7 +28,7 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     /// <summary>The hold that it is with, or is going to; null while this site has none.</summary>
     public GroupLocation? Location { get; private set; }
 
-    /// <summary>That hold, if it is this silo's. Then its phase and the silo's lease count, and not <see cref="ValidUntil"/>.</summary>
+    /// <summary>That hold, if it is this silo's. Then its phase and its lease count, and not <see cref="ValidUntil"/>.</summary>
     public GroupHolder? Own { get; private set; }
 
     /// <summary>Until when no other activation of its grains can start. From then on they are suspended (S35).</summary>
@@ -53,7 +53,7 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
 
     public SubleaseStanding StandingOf(BookedActivation activation, SiloOwnership silo, MonotonicTime now) =>
         activation.State == BookingState.Lost ? SubleaseStanding.Lost
-        : activation.State == BookingState.Admitted && (Own is { Phase: HolderPhase.Serving } ? now < silo.LeaseDeadline : now < ValidUntil)
+        : activation.State == BookingState.Admitted && now < (Own is { Phase: HolderPhase.Serving } ? silo.LeaseOf(Own) : ValidUntil)
             ? SubleaseStanding.Valid
             : SubleaseStanding.Paused;
 
@@ -189,10 +189,10 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     private void FollowOwn(SiloOwnership silo, Roster roster, MonotonicTime now)
     {
         if (Own is null) TurnTo(new(GroupWhereabouts.Here, silo.Self, roster.Holder.Epoch));
-        (Own, KeptUntil) = (roster.Holder, silo.LeaseDeadline);
+        (Own, KeptUntil) = (roster.Holder, silo.LeaseOf(roster.Holder));
         if (!_isDue && _arriving.Count == 0 && !roster.IsContested) return;
         var renewal = Renew(now);
-        OnGrant(renewal, roster.Answer(Roster.Own, renewal, silo.LeaseDeadline, now), now);
+        OnGrant(renewal, roster.Answer(Roster.Own, renewal, KeptUntil, now), now);
     }
 
     private void FollowOther(SiloOwnership silo, GroupLocation location)

@@ -237,7 +237,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         lock (engine.Gate)
             return held.Holder.Phase <= HolderPhase.Serving && !held.IsClosed
                 && engine.Now - held.Since < engine.Options.Timings.Duration + engine.Options.Timings.StallTolerance
-                && engine.LeaseRemaining > TimeSpan.Zero && engine.Options.ServingWait > TimeSpan.Zero;
+                && engine.HasLease(held) && engine.Options.ServingWait > TimeSpan.Zero;
     }
 
     /// <returns>Null if the hold has ended.</returns>

@@ -23,6 +23,7 @@ internal sealed class HeldGroup : IDisposable
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile CancellationTokenSource _leased = new();
     private long _tailBytes;
+    private long _heartbeatDeadlineTicks = long.MinValue;
     private volatile bool _isServing;
 
     public HeldGroup(GroupHolder holder, string storeIncarnation, int filterBytes)
@@ -69,6 +70,9 @@ internal sealed class HeldGroup : IDisposable
 
     /// <summary>Whether the state machine serves the group; the lease is checked separately. Any thread.</summary>
     public bool IsServing => _isServing;
+
+    /// <summary>The ticks of <see cref="GroupHolder.HeartbeatDeadline"/>. Any thread.</summary>
+    public long HeartbeatDeadlineTicks => Volatile.Read(ref _heartbeatDeadlineTicks);
 
     /// <summary>Whether the hold is over. Any thread.</summary>
     public bool IsClosed => _closed.Task.IsCompleted;
@@ -124,6 +128,7 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>Makes the machine's phase visible to other threads. Called at the end of every step.</summary>
     public void Publish()
     {
+        Volatile.Write(ref _heartbeatDeadlineTicks, Holder.HeartbeatDeadline.SinceStart.Ticks);
         if (Holder.IsSuspended) _leased.CancelAsync().Ignore();
         else if (_leased.IsCancellationRequested && !IsClosed) _leased = new();
         var isServing = Holder is { Phase: HolderPhase.Serving, IsSuspended: false };
@@ -262,7 +267,7 @@ internal sealed class HeldGroup : IDisposable
         _lag.OnCommitted(bytes);
         Results.OnCommitted(body);
         Names.OnEntry(entry.Sequence, body.Cell);
-        if (body.State.IsEmpty) LastDeletion = entry.Sequence;
+        if (body.State.IsEmpty && !body.IsHeartbeat) LastDeletion = entry.Sequence;
     }
 
     private sealed record Pending(StoreWindows.Room Room, TaskCompletionSource<long> Done);

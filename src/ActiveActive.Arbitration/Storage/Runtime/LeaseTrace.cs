@@ -13,8 +13,7 @@ internal sealed partial class LeaseTrace(OwnershipEngine engine, long started, I
 
     /// <summary>At the end of a step, when what other threads see is published.</summary>
     /// <param name="now">When the step began: a hold that is served from this step on was not served before.</param>
-    /// <param name="deadlineTicks">The published end of the lease.</param>
-    public void Write(MonotonicTime now, long deadlineTicks)
+    public void Write(MonotonicTime now)
     {
         if (!logger.IsEnabled(LogLevel.Trace)) return;
         foreach (var held in _toldDeadlines.Keys.Where(h => !h.IsServing).ToArray())
@@ -23,8 +22,10 @@ internal sealed partial class LeaseTrace(OwnershipEngine engine, long started, I
             LogSilent(logger, held.Group, held.Holder.Epoch, OnMachine(engine.Now.SinceStart.Ticks));
         }
 
-        foreach (var held in engine.Held.Values.Where(h => h.IsServing && _toldDeadlines.GetValueOrDefault(h) != deadlineTicks))
+        foreach (var held in engine.Held.Values.Where(h => h.IsServing))
         {
+            var deadlineTicks = engine.DeadlineTicksOf(held);
+            if (_toldDeadlines.GetValueOrDefault(held) == deadlineTicks) continue;
             _toldDeadlines[held] = deadlineTicks;
             LogAnswering(logger, held.Group, held.Holder.Epoch, OnMachine(now.SinceStart.Ticks), OnMachine(deadlineTicks));
         }

@@ -18,6 +18,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private readonly StrongDiagnostics _diagnostics;
     private readonly ILogger _logger;
     private readonly ILivenessEvidence _evidence;
+    private readonly SwitchingArbiter? _switching;
     private readonly long _started;
     private readonly Lock _gate = new();
     private readonly Dictionary<GroupId, HeldGroup> _held = [];
@@ -39,6 +40,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         (Options, Site, Silo, Stores, Clock, Metrics, _diagnostics, _logger) =
             (options, site, silo, stores, time, metrics, diagnostics, logger);
         _evidence = evidence;
+        _switching = arbiter as SwitchingArbiter;
         _started = time.GetTimestamp();
         Affinity = AffinityRule.Parse(options.Affinity);
         (Waiting, Windows) = (waiting, new(options, waiting));
@@ -121,12 +123,13 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     }
 
     /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
-    public bool Serves(HeldGroup held) => held.IsServing && Now.SinceStart.Ticks < Volatile.Read(ref _deadlineTicks);
+    public bool Serves(HeldGroup held) => HasLease(held) && held.IsServing;
 
     /// <summary>Lets time pass.</summary>
     public void Tick() => Step(now =>
     {
         _requests.Busy.TellHolders();
+        _ownership.AllowsHeartbeats = Format.IsTwo && _switching?.StillDecides(_ownership.SessionRevision) != false;
         _ownership.Tick(now);
         foreach (var held in _held.Values) held.Trim(now, Options);
         foreach (var tidier in _tidiers) tidier.Tick(now);
@@ -192,7 +195,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             if (only is null) Publish();
             else only.Publish();
             if (only is null || only.IsServing != wasServing || only.IsClosed) Stepped?.Invoke(now);
-            _trace.Write(now, _deadlineTicks);
+            _trace.Write(now);
             effects = [.. _effects];
             _effects.Clear();
         }
@@ -216,6 +219,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         var deadline = _ownership.HasEnded ? long.MinValue : _ownership.LeaseDeadline.SinceStart.Ticks;
         if (deadline > _deadlineTicks && _held.Count > 0 && LeaseRemaining < Options.Timings.HolderSpan / 5) Metrics.RenewedLate();
         Volatile.Write(ref _deadlineTicks, deadline);
+        NoteArbiter();
         NoteSuspension();
         foreach (var held in _held.Values) held.Publish();
     }
@@ -259,6 +263,9 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             case ProbeStore:
                 var sentAt = Now;
                 _effects.Add(() => _ = _requests.ProbeAsync(ownership, sentAt));
+                break;
+            case LookAtLog look:
+                _effects.Add(() => _ = _requests.LookAsync(ownership, look));
                 break;
             case RebalanceGroup or RenewEpoch or RefuseSilo:
                 _effects.Add(() => ToHost(output));

@@ -43,7 +43,10 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             "Committed log entries not yet compacted into the local store's cells.");
         meter.CreateObservableGauge(
             "activeactive.strong.lease.remaining", () => Math.Max(0, engine.LeaseRemaining.TotalSeconds), "s",
-            "How long this silo may serve without another renewal.");
+            "How long this silo may serve on its last renewal at the arbiter.");
+        meter.CreateObservableGauge(
+            "activeactive.strong.arbiter_away", () => engine.IsArbiterAway ? 1 : 0, null,
+            "1 while the arbiter takes no renewals of this silo, so that a second fault would stop strong state.");
         meter.CreateObservableGauge(
             "activeactive.strong.far.lost", () => ObserveLoss(all => all.Sum(LostWritesOf)), "{entry}",
             "Committed entries of this silo's groups that the far site is not known to have; NaN if unknown.");
@@ -100,9 +103,9 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             record.InSyncVersion,
             // The record has the home site only once the group has been there.
             engine.Machine.FindOtherHome(now) is null ? engine.Options.HomeSite ?? record.PreferredSite : record.BelongsIn,
-            record.Holder is { } holder && engine.Machine.IsLive(holder, now),
+            engine.Machine.HasLiveHolder(group, now),
             serves,
-            serves ? engine.Machine.LeaseDeadline - now : TimeSpan.Zero,
+            serves ? engine.Machine.LeaseOf(engine.Machine.Holders[group]) - now : TimeSpan.Zero,
             engine.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null)
         {
             FullState = engine.Held.GetValueOrDefault(group)?.OutOfRoom is var (cell, at) && now - at < OutOfRoomFor ? cell : null,

@@ -94,6 +94,21 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         }
     }
 
+    public async Task LookAsync(SiloOwnership ownership, LookAtLog look)
+    {
+        using var deadline = Deadline(engine.Options.Timings.HolderSpan);
+        try
+        {
+            var reply = await engine.Stores.Own.ExecuteAsync(look.Group, look.Request, deadline.Token).ConfigureAwait(false);
+            // The next tick acts on it. A step for each group would go through all the others.
+            lock (engine.Gate) ownership.OnLogSeen(look.Group, reply, engine.Now);
+        }
+        catch (Exception error)
+        {
+            LogSilence(engine.Site, "a look at a log", error);
+        }
+    }
+
     public async Task SendAsync(HeldGroup held, SiteId site, StoreRequest request)
     {
         try

@@ -17,16 +17,20 @@ internal sealed class StalledPeers(OwnershipEngine engine)
     /// <summary>Within a step.</summary>
     public void Tick(MonotonicTime now)
     {
-        for (var group = 0; group < _stalls.Length; group++)
-        {
-            if (engine.Machine.HasStalledHolder(new(group), now))
-                _stalls[group] ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            else
-                Interlocked.Exchange(ref _stalls[group], null)?.SetResult();
-        }
-
-        _hasStalls = Array.Exists(_stalls, static stall => stall is not null);
+        FollowHolders([.. engine.Machine.GroupsOfStalledHolders(now)]);
         foreach (var site in engine.Options.Sites)
             if (site != engine.Site && engine.Machine.IsLost(site, now)) engine.AfterStep(() => engine.Stores.AbandonStalledCalls(site));
+    }
+
+    private void FollowHolders(HashSet<GroupId> stalled)
+    {
+        if (stalled.Count == 0 && !_hasStalls) return;
+        for (var group = 0; group < _stalls.Length; group++)
+        {
+            if (stalled.Contains(new(group))) _stalls[group] ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            else Interlocked.Exchange(ref _stalls[group], null)?.SetResult();
+        }
+
+        _hasStalls = stalled.Count > 0;
     }
 }

@@ -60,6 +60,10 @@ internal sealed partial class DurableStrongStore(
         await _witness.RecordAsync(probe.Life, new AcknowledgedProbe(silo, probe.Count), writes, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Connects for reading, which needs no arbiter.</summary>
+    public Task<IStrongInspection> InspectAsync(CancellationToken cancellationToken) =>
+        provider.InspectAsync(options, serviceId, mayFence: false, cancellationToken);
+
     /// <summary>Ends an incarnation that another store shows to have lost data.</summary>
     /// <returns>What to throw.</returns>
     public async Task<StoreException> CondemnAsync(string life, CancellationToken cancellationToken) =>

@@ -147,7 +147,7 @@ internal static class Diagnosis
         if (found.ArbiterTrouble is { } arbiter)
             yield return new(
                 Sign.ArbiterAway, "", $"the arbiter is unreachable: {arbiter}",
-                "bring back a majority of its members: owners of strong state keep serving until their lease expires");
+                "bring back a majority of its members: no owner can change, so a second fault would now stop strong state");
     }
 
     /// <summary>Calls that reached a site and were served by another one, as all gateways have counted them.</summary>
@@ -226,7 +226,7 @@ internal static class Diagnosis
             yield return WithItsEnd(
                 new(Sign.ArbitersDown, "", $"{arbiters.Length} of {isFar[false].Count()} members of the arbiter "
                     + $"{(arbiters.Length == 1 ? "is" : "are")} missing: {string.Join(", ", arbiters.Select(m => m.Name))}",
-                    "restart them: without a majority strong state stops")
+                    "restart them: without a majority, a second fault would stop strong state")
                 { Process = arbiters[0].Name }, found);
     }
 

@@ -33,6 +33,19 @@ public sealed class ForcedTakeOverTests : OperatorTests
         await RefusedAsync(() => Force.LookAsync(new GroupId(8), StoreB, Stop), "there is no");
     }
 
+    /// <summary>S6.</summary>
+    [Fact]
+    public async Task Do_StoreGetsNoHeartbeatsOfTheHolder_IsRefused()
+    {
+        await HoldAsync(Group, 4, StoreA.Member);
+        var session = new SessionRecord("n1", 2, IsTombstone: false) { HeartbeatSites = [A] };
+        await PutAsync(OwnershipKeys.Session(A, "a-1"), OwnershipRecords.Encode(session));
+        StoreB.Write(Group, 3, "ab");
+        var cost = await Force.LookAsync(Group, StoreB, Stop);
+
+        await RefusedAsync(() => PassAsync(Force.DoAsync(cost, new Epoch(4), "kim", "a fire", Stop)), "may be serving without the arbiter");
+    }
+
     [Fact]
     public async Task Do_HolderIsSilent_WaitsForItsLeaseThenEndsItAndRecordsTheStoreAlone()
     {

@@ -80,7 +80,7 @@ internal sealed partial class EtcdHistory(
     }
 
     [LoggerMessage(1, LogLevel.Critical,
-        "etcd is full (alarm NOSPACE) and refuses every write: no lease can be renewed, and strong state closes. Free it with 'etcdctl "
+        "etcd is full (alarm NOSPACE) and refuses every write: a second fault would now stop strong state. Free it with 'etcdctl "
         + "defrag --cluster', then 'etcdctl alarm disarm'; "
         + "if it fills up again, raise its --quota-backend-bytes")]
     private static partial void LogFull(ILogger logger);

@@ -29,12 +29,25 @@ internal sealed partial class SwitchingArbiter(
     private Task _looking = Task.CompletedTask;
     private long? _lookedAt;
     private volatile Authority? _known;
+
+    /// <summary>When the last look began that the far arbiter has answered.</summary>
+    private long? _confirmedAt;
     private SiteChanges? _lastListing;
     private long _marked;
     private bool _hasWarned;
 
     /// <summary>What it goes by; null while it cannot know.</summary>
     public Authority? Known => _known;
+
+    /// <summary>
+    /// Whether the arbiter that issued a revision was not replaced half a lease ago. A promotion then outlasts a lease that begins now.
+    /// </summary>
+    public bool StillDecides(ArbiterRevision issued)
+    {
+        lock (_gate)
+            return _confirmedAt is { } at && time.GetElapsedTime(at) < timings.ChallengerSpan / 2
+                && _known?.Generation == issued.Value / RevisionsPerGeneration;
+    }
 
     public Task<ArbiterRead> ReadAsync(IReadOnlyList<string> keys, CancellationToken cancellationToken) =>
         ReadAsync(arbiter => arbiter.ReadAsync(keys, cancellationToken), cancellationToken);
@@ -146,6 +159,7 @@ internal sealed partial class SwitchingArbiter(
     {
         try
         {
+            var askedAt = time.GetTimestamp();
             var read = await arbiters.Far.ReadAsync([OwnershipKeys.Authority], CancellationToken.None).ConfigureAwait(false);
             var atFar = read.IsAvailable ? Authority.In(read.Entries[0]) : null;
             var (atCity, cityRuns) = _known is null && atFar is null or { State: AuthorityState.City }
@@ -154,6 +168,7 @@ internal sealed partial class SwitchingArbiter(
             if (chosen is { Generation: > 0 } && chosen.Generation != _known?.Generation) LogSwitched(logger, chosen.State, chosen.Reason);
             if (chosen is null && atCity is not null && !Interlocked.Exchange(ref _hasWarned, true)) LogUnknown(logger, Unknown);
             _known = chosen;
+            lock (_gate) _confirmedAt = atFar is null ? _confirmedAt : askedAt;
             if (chosen?.Generation > Volatile.Read(ref _marked)) MarkAsync(chosen).Ignore();
         }
         catch (JsonException error)

@@ -53,6 +53,22 @@ internal sealed class FarPromotion(IArbiter far, SiteId site, TimeSpan leaseSpan
             throw new ConflictException($"the city is running, with the silos {SiteList.Names(running)}: nothing was changed.");
     }
 
+    /// <summary>Refuses if the far site still gets new cuts, as it does from a city that runs without its arbiter (S6).</summary>
+    /// <exception cref="ConflictException">It does.</exception>
+    public async Task RequireNoNewCutsAsync(FarCut last, CancellationToken cancellationToken)
+    {
+        if (time.GetUtcNow() - last.At > 2 * leaseSpan) return;
+        // One more cut may have been on its way when the city stopped.
+        for (var looks = 0; looks < 2; looks++)
+        {
+            await Task.Delay(leaseSpan / 2, time, cancellationToken).ConfigureAwait(false);
+            if ((await _records.ReadAsync(cancellationToken).ConfigureAwait(false)).Cut is not { } next || next.At == last.At) return;
+            last = next;
+        }
+
+        throw new ConflictException($"the city is running, and site {site} still follows it: nothing was changed.");
+    }
+
     /// <param name="store">The far store, admitted at the far arbiter.</param>
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>

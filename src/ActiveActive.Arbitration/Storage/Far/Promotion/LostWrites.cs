@@ -104,10 +104,12 @@ internal sealed class LostWrites(IReadOnlyDictionary<SiteId, IStrongStore> store
         _groups[group] = (found, after);
         Entries += Math.Max(0, log.Last - after);
         var inLog = tail.Where(entry => entry.Sequence > after).Select(entry => entry.Body.Cell).ToHashSet(StringComparer.Ordinal);
+        inLog.Remove(Heartbeat.Cell);
         for (var place = after; place < log.Base;)
         {
             var page = await store.ReadChangesAsync(group, place).ConfigureAwait(false);
-            foreach (var cell in page.Cells.Where(cell => !inLog.Contains(cell.Name))) yield return Describe(group, cell, true);
+            foreach (var cell in page.Cells.Where(cell => !inLog.Contains(cell.Name) && cell.Name != Heartbeat.Cell))
+                yield return Describe(group, cell, true);
             place = page.UpTo;
         }
 

@@ -1,0 +1,87 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ActiveActive.World;
+using ActiveActive.WorldTests.Harness;
+
+namespace ActiveActive.WorldTests.Worlds;
+
+/// <summary>S6, F10: through gateways, on etcd and Redis.</summary>
+[Collection(ServicesWorldTests.Name)]
+public sealed partial class ArbiterOutageTests(ServicesWorld world) : WorldTests(world)
+{
+    private readonly string _key = $"outage-{Guid.NewGuid():N}";
+    private int _rounds;
+
+    [Fact]
+    public async Task Calls_EtcdHasNoQuorum_AllSucceed()
+    {
+        foreach (var member in World.Access.World.Arbiters.Take(2))
+        {
+            var order = new JsonObject { ["kind"] = FaultKinds.Pause, ["target"] = member.Name, ["durationSeconds"] = 600 };
+            using var answer = await World.Access.SendAsync(HttpMethod.Post, $"{World.Access.Control}/faults", order, withKey: true);
+            Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
+        }
+
+        await CallThroughOutageAsync(() => World.Access.HealAsync());
+    }
+
+    [Fact]
+    public async Task Calls_EtcdIsFull_AllSucceed()
+    {
+        await SetAlarmAsync("ACTIVATE");
+
+        await CallThroughOutageAsync(() => SetAlarmAsync("DEACTIVATE"));
+    }
+
+    [GeneratedRegex(@"^activeactive_strong_lease_remaining_seconds\S* 0( |$)", RegexOptions.Multiline)]
+    private static partial Regex Lapsed();
+
+    private async Task SetAlarmAsync(string action) => await SendOnceAsync(
+        HttpMethod.Post, $"{World.Access.World.Arbiters[0].Endpoint}/v3/maintenance/alarm",
+        new() { ["action"] = action, ["memberID"] = 1, ["alarm"] = "NOSPACE" });
+
+    private async Task CallThroughOutageAsync(Func<Task> end)
+    {
+        try
+        {
+            await EventuallyAsync("every session's lease to lapse", () => CallUntilAsync(hasLapsed: true));
+            for (var round = 0; round < 100; round++) await CallAsync();
+        }
+        finally
+        {
+            await end();
+        }
+
+        await EventuallyAsync("every session to be renewed", () => CallUntilAsync(hasLapsed: false));
+    }
+
+    /// <returns>A silo whose lease is not so yet.</returns>
+    private async Task<string?> CallUntilAsync(bool hasLapsed)
+    {
+        await CallAsync();
+        foreach (var silo in World.Access.World.Silos)
+            if (Lapsed().IsMatch(await World.Access.Http.GetStringAsync($"{silo.OperationsUrl}/metrics")) != hasLapsed) return silo.Name;
+        return null;
+    }
+
+    private async Task CallAsync()
+    {
+        var key = $"{_key}-{++_rounds}";
+        var version = 0;
+        foreach (var gateway in World.Access.Addresses.Gateways.Values)
+        {
+            var written = await SendOnceAsync(HttpMethod.Put, $"{gateway}/test/strong/{key}", new() { ["value"] = version });
+            Assert.Equal(++version, (int)written["version"]!);
+            await SendOnceAsync(HttpMethod.Post, $"{gateway}/test/replicated/counter/{key}", new() { ["delta"] = 1 });
+        }
+    }
+
+    private async Task<JsonNode> SendOnceAsync(HttpMethod method, string address, JsonObject body)
+    {
+        using var answer = await World.Access.SendAsync(method, address, body);
+        var text = await answer.Content.ReadAsStringAsync();
+        Assert.True(answer.IsSuccessStatusCode, $"{method} {address}: {answer.StatusCode} {text}");
+        return JsonNode.Parse(text)!;
+    }
+}
