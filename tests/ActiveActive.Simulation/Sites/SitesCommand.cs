@@ -34,6 +34,7 @@ internal static class SitesCommand
         var (count, calls, failed) = (0, 0, 0);
         while (count < schedules && watch.Elapsed < time)
         {
+            Console.Out.WriteLine($"seed {seed + count}");
             var result = await run(
                 seed + count, sites, isTraced ? step => Console.Out.WriteLine($"{watch.Elapsed.TotalSeconds,7:f1} {step}") : null,
                 cancellationToken);

@@ -118,10 +118,20 @@ internal static class SitesSchedule
         sites.Heal();
         await Task.WhenAll(sites.All.Select(site => site.StartAsync(cancellationToken)));
         var groups = sites.All[0].Services.GetRequiredService<IGroupOwnership>().Groups;
-        for (var waited = 0; !Enumerable.Range(0, groups).All(IsWhole); await sites.PassAsync(TimeSpan.FromSeconds(1)))
+        for (var waited = 0; !await AreWholeAsync(); await sites.PassAsync(TimeSpan.FromSeconds(1)))
             if (waited++ == 600) throw new TimeoutException("expected all groups served and in sync, with no fault left.");
 
-        bool IsWhole(int group) => sites.All.Any(site => sites.ServesWhole(site, group));
+        async Task<bool> AreWholeAsync()
+        {
+            // A store that was lost a moment ago is still in the sets, under its old incarnation.
+            var probes = Task.WhenAll(sites.Near().Select(site =>
+                site.Services.GetRequiredService<IStrongStore>().ProbeAsync(site.Services.GetRequiredService<ILocalSiloDetails>().Name,
+                    cancellationToken)));
+            await ((Task)probes).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var current = probes.IsCompletedSuccessfully ? await probes : [];
+            return Enumerable.Range(0, groups).All(group => sites.All.Any(site =>
+                sites.ServesWhole(site, group) && site.Find(group)!.InSync.All(store => current.Contains(store.Incarnation))));
+        }
     }
 
     /// <summary>Whether a site serves a group, with every near store in sync.</summary>
