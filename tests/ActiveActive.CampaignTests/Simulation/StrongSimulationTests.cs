@@ -234,7 +234,7 @@ public sealed class StrongSimulationTests
         { Mutant.HandOverWithoutPause, 300 },
         { Mutant.ResumesAfterAnotherHasRun, 300 },
         { Mutant.SlowIsDead, 20 },
-        { Mutant.TakeOverIgnoresHeartbeats, 20 },
+        { Mutant.TakeOverIgnoresHeartbeats, 100 },
     };
 
     /// <summary>Every mutant fails the simulation within a bounded number of schedules, by an invariant and not by a crash.</summary>

@@ -18,7 +18,9 @@ internal sealed class FaultPlan(StrongSimulation simulation)
     {
         if (simulation.IsHealing) return;
         Inject();
-        _world.At(simulation.Options.OnlyStalls ? _world.Between(13_000, 14_000) : _world.Between(200, 4_000), Next);
+        // Most faults end heartbeats, so outages get fewer of them.
+        var longest = simulation.Options.HasOutages ? 12_000 : 4_000;
+        _world.At(simulation.Options.OnlyStalls ? _world.Between(13_000, 14_000) : _world.Between(200, longest), Next);
     }
 
     private void Inject()

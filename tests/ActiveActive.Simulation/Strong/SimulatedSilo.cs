@@ -177,7 +177,14 @@ internal sealed partial class SimulatedSilo
         _ownership.AllowsHeartbeats =
             _simulation.Options.HasHeartbeats && _hosted.Values.All(hosted => hosted.Cells?.IsFormatTwo != false);
         _ownership.Tick(MachineNow);
+        if (_ownership.IsInFailsafe && _world.Chance(0.2)) Gossip(_world.Pick(_simulation.Processes));
         _world.At(_world.Between(60, 140), Tick);
+    });
+
+    private void Gossip(SimulatedSilo other) => other.Run(() =>
+    {
+        var records = other.Ownership.Groups.Select(group => (group, other.Ownership.RecordOf(group)!)).ToArray();
+        _simulation.Links.Send(other.Site.Value, Site.Value, () => Run(() => _ownership.OnGossip(records, MachineNow)));
     });
 
     /// <summary>Everything that happens in this process goes through here.</summary>

@@ -35,6 +35,10 @@ public sealed class PlacementFormatTests
         "guest-write", new RecordRequest(RecordVerb.Write, "cell") { WriteId = OperationId.Parse("w1") }, read => $"{read.WriteId}");
 
     [Fact]
+    public void Gossip_OfOwners_IsAsCaptured() => Holds(
+        "owner-gossip", new GossipMessage(new() { [1] = 2 }, new() { [3] = [4] }), read => $"{read.Epochs[1]} {read.Records[3][0]}");
+
+    [Fact]
     public void Session_OfASiloThatIsWaitedFor_IsAsCaptured()
     {
         var session = new SessionRecord("n1", 12, false) { Address = "10.0.0.1:11111@7", IsStarting = true, IsGivingUp = true };

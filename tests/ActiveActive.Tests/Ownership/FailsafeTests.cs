@@ -159,6 +159,24 @@ public sealed class FailsafeTests
     }
 
     [Fact]
+    public void HandOver_ItsTargetHasLostTheArbiter_IsCompletedByGossip()
+    {
+        var other = Start(B);
+        other.IsArbiterSilent = true;
+        _holder.Ownership.HandOver(Group, B, _holder.Now);
+        Run(seconds: 1);
+        LoseArbiter();
+        Assert.False(_holder.Serves || other.Serves);
+
+        other.Ownership.OnGossip([(Group, _holder.Ownership.RecordOf(Group)!)], other.Now);
+        Run(seconds: 1);
+        Assert.True(other.Serves);
+        _holder.IsArbiterSilent = other.IsArbiterSilent = false;
+
+        Run(seconds: 10, () => Assert.True(other.Serves));
+    }
+
+    [Fact]
     public void Renewal_IsAppliedLongAfterItWasForgotten_KeepsTheSession()
     {
         LoseArbiter();

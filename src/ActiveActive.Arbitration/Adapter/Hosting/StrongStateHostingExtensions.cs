@@ -58,6 +58,8 @@ public static class StrongStateHostingExtensions
         services.AddSiteLinkHandler<CopyReadHandler>(CopyReadHandler.Name);
         services.AddSiteLinkHandler<GroupRequestHandler>(GroupRequestHandler.Name);
         services.AddSiteLinkHandler<StrongCallHandler>(StrongCallHandler.Name);
+        services.AddSiteLinkHandler<OwnerGossip>(OwnerGossip.Name);
+        services.AddGrainService<OwnerGossipService>();
         services.AddSiteLinkHandler<ReminderCalls>(ReminderCalls.Name);
         services.AddSiteLinkHandler<FormerRemindersHandler>(FormerRemindersHandler.Name);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStrongCallForwarder, SiteLinkCallForwarder>());

@@ -15,7 +15,7 @@ public sealed partial class GroupHolder
     internal bool IsSuspended { get; private set; }
 
     /// <summary>Whether it sends no entries.</summary>
-    private bool IsMuted => IsSuspended && !_isBeating;
+    private bool IsMuted => IsSuspended && !_isBeating && !(NeedsHeartbeats && Phase == HolderPhase.Fencing);
 
     private void FollowLease(MonotonicTime now)
     {

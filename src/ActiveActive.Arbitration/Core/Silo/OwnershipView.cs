@@ -138,6 +138,12 @@ internal sealed class OwnershipView
         _groups[group] = (record, revision, sentAt);
     }
 
+    /// <summary>It gets no revision: no transaction can build on it, and whatever the arbiter says next replaces it.</summary>
+    public void OnGossip(GroupId group, GroupRecord record, MonotonicTime now)
+    {
+        if (record.Epoch > Find(group)?.Epoch) _groups[group] = (record, ArbiterRevision.Absent, now);
+    }
+
     private static (string Key, ArbiterRevision Revision)? FindSurplusNote(IEnumerable<ArbiterEntry> entries)
     {
         var notes = new List<(GroupId Group, Epoch Epoch, ArbiterEntry Entry)>();

@@ -10,6 +10,9 @@ public sealed partial class SiloOwnership
     /// <summary>Every site that the recorded session may name in <see cref="SessionRecord.HeartbeatSites"/>.</summary>
     private readonly HashSet<SiteId> _promisedSites = [];
 
+    /// <summary>The keys of the overdue sessions whose logs advance, as of the last tick.</summary>
+    private readonly HashSet<string> _heardSessions = new(StringComparer.Ordinal);
+
     /// <summary>When the last transaction was sent that the arbiter did not decide.</summary>
     private MonotonicTime? _failedAt;
 
@@ -18,6 +21,9 @@ public sealed partial class SiloOwnership
 
     /// <summary>Set by the host before each tick: whether format 2 has begun, and no far site can be taking over.</summary>
     internal bool AllowsHeartbeats { private get; set; }
+
+    /// <summary>Whether its holders are to send heartbeats, as of the last tick.</summary>
+    internal bool IsInFailsafe { get; private set; }
 
     internal ArbiterRevision SessionRevision => _session;
 
@@ -39,35 +45,41 @@ public sealed partial class SiloOwnership
         if (reply.Status == LogStatus.LowerEpoch) _logs.OnSeen(group, reply.Committed, now);
     }
 
+    /// <summary>
+    /// Takes records that another silo has had from the arbiter. Its last change may have been a handover that only one side has heard of.
+    /// </summary>
+    internal void OnGossip(IEnumerable<(GroupId Group, GroupRecord Record)> records, MonotonicTime now)
+    {
+        if (HasEnded || !IsArbiterAway(now)) return;
+        foreach (var (group, record) in records) _view.OnGossip(group, record, now);
+        Reconcile(now);
+    }
+
     /// <summary>The session of a group's holder, as if it had been renewed when the group's log last advanced.</summary>
     private SeenSession? HolderSession(GroupId group)
     {
-        if (PresumedRecord(group)?.Holder is not { } holder || SessionOf(holder) is not { } session) return null;
+        if (_view.Find(group)?.Holder is not { } holder || SessionOf(holder) is not { } session) return null;
         var advancedAt = _logs.AdvancedAt(group);
         return advancedAt > session.SeenAt && holder != _self && !IsVotedOut(session) ? session with { SeenAt = advancedAt } : session;
     }
 
-    /// <summary>A hold that is fenced while its handover is in doubt has most likely been handed over.</summary>
-    private GroupRecord? PresumedRecord(GroupId group)
-    {
-        var listed = _view.Find(group);
-        return listed?.Holder != _self || _holders.ContainsKey(group) ? listed : _doubts.About(group).LastOrDefault() ?? listed;
-    }
-
     /// <summary>Whether a silo is taken to run. While nobody can renew, those that ran before still are.</summary>
     private bool Runs(SeenSession session, MonotonicTime now) =>
-        session.IsLive(IsBlind(now) ? _sightedAt : now, _timings)
-        || _logs.Groups.Any(group => HolderSession(group) is { } heard && heard.Key == session.Key && heard.IsLive(now, _timings));
+        session.IsLive(IsBlind(now) ? _sightedAt : now, _timings) || _heardSessions.Contains(session.Key);
 
     private bool IsBlind(MonotonicTime now) => Evidence is not null && (IsArbiterAway(now) || now - _watchingSince < RenewalSeenWithin);
 
     private void TickFailsafe(MonotonicTime now)
     {
         if (!IsBlind(now) && now < _deadline) _sightedAt = now;
-        var needsHeartbeats = AllowsHeartbeats && IsArbiterAway(now) && !_isEnding && _promisedSites.IsSubsetOf(_members)
+        _heardSessions.Clear();
+        foreach (var group in _logs.Groups)
+            if (HolderSession(group) is { } heard && heard.IsLive(now, _timings)) _heardSessions.Add(heard.Key);
+
+        IsInFailsafe = AllowsHeartbeats && IsArbiterAway(now) && !_isEnding && _promisedSites.IsSubsetOf(_members)
             && OtherSilos(now).All(silo => silo.Record.HeartbeatSites is not null);
-        foreach (var holder in _holders.Values) holder.NeedsHeartbeats = needsHeartbeats;
-        if (needsHeartbeats && !_isLeaving) TakeBackHandOvers(now);
+        foreach (var holder in _holders.Values) holder.NeedsHeartbeats = IsInFailsafe;
+        if (IsInFailsafe && !_isLeaving) TakeBackHandOvers(now);
         if (Evidence is not null && _logs.TryBeginRound(now)) WatchLogs(now);
     }
 
@@ -86,7 +98,7 @@ public sealed partial class SiloOwnership
     {
         foreach (var group in _view.Groups)
         {
-            if (PresumedRecord(group) is { Holder: { } holder } record && holder != _self
+            if (_view.Find(group) is { Holder: { } holder } record && holder != _self
                 && SessionOf(holder) is { Record: { IsTombstone: false, HeartbeatSites: not null } } session
                 && now - session.SeenAt >= _timings.HolderSpan / 2
                 && _stores.MemberFor(record).StoreIncarnation is { Length: > 0 } store)

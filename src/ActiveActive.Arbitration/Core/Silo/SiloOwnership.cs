@@ -105,7 +105,7 @@ public sealed partial class SiloOwnership
         // A silo that has not heard from the arbiter for a whole lease cannot know who holds one.
         if (now - _view.ListedAt >= _timings.ChallengerSpan && !HasOrExpectsLease(group, now))
             return new(GroupWhereabouts.ArbiterSilent, null, default);
-        if (PresumedRecord(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
+        if (_view.Find(group) is not { } record) return new(GroupWhereabouts.NotCreated, null, default);
         return record.Holder is { } other && other != _self && HolderSession(group) is { } session && IsLiveOrStalled(session, now)
             ? new(GroupWhereabouts.Elsewhere, other, record.Epoch)
             : new(GroupWhereabouts.Nobody, null, record.Epoch);
@@ -305,7 +305,8 @@ public sealed partial class SiloOwnership
             }
 
             // An epoch is opened once. A failed hold continues under a new one: the positions sent under the old are unknown.
-            if (isOurs && !_isEnding && now < _deadline && record.Epoch > _opened.GetValueOrDefault(group) && _stores.CanServe(record))
+            if (isOurs && !_isEnding && (now < _deadline || IsInFailsafe) && record.Epoch > _opened.GetValueOrDefault(group)
+                && _stores.CanServe(record))
                 Open(group, record, now);
         }
 

@@ -63,7 +63,7 @@ internal sealed partial class OwnershipEngine
     }
 
     [LoggerMessage(EventId = 36, Level = LogLevel.Warning,
-        Message = "the arbiter takes no renewals: groups go on while every site's store answers, and a second fault would stop them")]
+        Message = "the arbiter takes no renewals. In failsafe, a second fault would stop strong state: restart no silo or store")]
     private static partial void LogArbiterAway(ILogger logger);
 
     [LoggerMessage(EventId = 37, Level = LogLevel.Information, Message = "the arbiter takes renewals again")]

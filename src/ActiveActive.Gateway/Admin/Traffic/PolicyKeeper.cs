@@ -220,7 +220,7 @@ internal sealed partial class PolicyFollower(AgreedPolicy agreed, PolicyKeeper p
                 if (error.Message != refused) LogNotFollowed(logger, refused = error.Message);
             }
 
-            if (agreed.Trouble == trouble) continue;
+            if ((agreed.Trouble is null) == (trouble is null)) continue;
             trouble = agreed.Trouble;
             if (trouble is null) LogAgreed(logger);
             else LogAway(logger, trouble);

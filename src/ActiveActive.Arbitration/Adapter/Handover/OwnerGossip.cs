@@ -1,0 +1,103 @@
+using System.Buffers;
+using ActiveActive.Protocol.Ownership;
+using ActiveActive.SiteLink;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Serialization;
+using Orleans.Services;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// While the arbiter is away, asks this site's silos and one of each other site for changes of owner that this silo has missed (S6).
+/// </summary>
+internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<GossipMessage> serializer, ILogger<OwnerGossip> logger)
+    : ISiteLinkHandler
+{
+    /// <summary>Name on the site link.</summary>
+    public const string Name = "strong.owners";
+
+    // Resolved late: the runtime needs the site link, which is built with its handlers.
+    private OwnershipEngine Engine => field ??= services.GetRequiredService<StrongStateRuntime>().Engine;
+
+    private TimeSpan Interval => Engine.Options.Timings.RenewEvery;
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        using var timer = SharedTicks.Every(Interval, Engine.Clock);
+        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+            if (Engine.IsArbiterAway) await AskAllAsync(stop).ConfigureAwait(false);
+    }
+
+    /// <summary>The records that have a later epoch here than in the question.</summary>
+    public GossipMessage Answer(GossipMessage question) => new(
+        [],
+        Known().Where(known => known.Value.Epoch.Value > question.Epochs.GetValueOrDefault(known.Key, long.MaxValue))
+            .ToDictionary(known => known.Key, known => OwnershipRecords.Encode(known.Value)));
+
+    public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
+    {
+        if (serializer.Read(request, "question") is not { Epochs: not null } question)
+            throw new InvalidRequestException("payload", "the request has no epochs.");
+        response.Write(serializer.SerializeToArray(Answer(question)));
+        return ValueTask.CompletedTask;
+    }
+
+    private Dictionary<int, GroupRecord> Known()
+    {
+        lock (Engine.Gate) return Engine.Machine.Groups.ToDictionary(group => group.Value, group => Engine.Machine.RecordOf(group)!);
+    }
+
+    private Task AskAllAsync(CancellationToken stop)
+    {
+        SeenSession[] others;
+        lock (Engine.Gate) others = Engine.Machine.IsInFailsafe ? [.. Engine.Machine.OtherSilos(Engine.Now)] : [];
+        var question = new GossipMessage(Known().ToDictionary(known => known.Key, known => known.Value.Epoch.Value), []);
+        return Task.WhenAll(others.DistinctBy(silo => silo.Site == Engine.Site ? silo.Key : silo.Site.Value)
+            .Select(silo => LearnAsync(silo, question, stop)));
+    }
+
+    private async Task LearnAsync(SeenSession silo, GossipMessage question, CancellationToken stop)
+    {
+        try
+        {
+            var answer = await AskAsync(silo, question).WaitAsync(2 * Interval, Engine.Clock, stop).ConfigureAwait(false);
+            var records = answer.Records.Select(one => (new GroupId(one.Key), OwnershipRecords.DecodeGroup(one.Value))).ToArray();
+            if (records.Length == 0) return;
+            Engine.Step(now =>
+            {
+                Engine.Machine.OnGossip(records, now);
+                Engine.Locator.TellArrivals(now);
+            });
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            LogUnanswered(logger, silo.Site, error.Message);
+        }
+    }
+
+    private async Task<GossipMessage> AskAsync(SeenSession silo, GossipMessage question) => silo.Site == Engine.Site
+        ? await services.GetRequiredService<SiloServices<IOwnerGossipService>>().At(silo.Silo).AskAsync(question).ConfigureAwait(false)
+        : serializer.Deserialize(await services.GetRequiredService<ISiteLink>().GetPeer(silo.Site)
+            .CallAsync(Name, serializer.SerializeToArray(question), 2 * Interval).ConfigureAwait(false))!;
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "a silo of site {Site} has not said which owners it knows: {Reason}")]
+    private static partial void LogUnanswered(ILogger logger, SiteId site, string reason);
+}
+
+/// <summary>A question has the epochs that its sender knows. An answer has records, in the arbiter's form.</summary>
+[GenerateSerializer, Immutable, Alias("aa.GossipMessage")]
+internal sealed record GossipMessage([property: Id(0)] Dictionary<int, long> Epochs, [property: Id(1)] Dictionary<int, byte[]> Records);
+
+[Alias("aa.IOwnerGossipService")]
+internal interface IOwnerGossipService : IGrainService
+{
+    [Alias("Ask")]
+    Task<GossipMessage> AskAsync(GossipMessage question);
+}
+
+internal sealed class OwnerGossipService(GrainId id, Silo silo, ILoggerFactory loggers, OwnerGossip gossip)
+    : GrainService(id, silo, loggers), IOwnerGossipService
+{
+    public Task<GossipMessage> AskAsync(GossipMessage question) => Task.FromResult(gossip.Answer(question));
+}
