@@ -51,24 +51,21 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
                 $"{cost.Group} is at {record.Epoch}, not at {expected}: check again before deciding.");
         var session = record.Holder is { } holder ? await EndedAsync(holder, cancellationToken).ConfigureAwait(false) : null;
-        if (session is not null) RequireHeartbeatsAt(cost.Store.Site, record.Holder!, session);
-        var transaction = OwnershipOperations.ForceTakeOver(cost.Group, entry, session, expected, cost.Store, by, reason, time.GetUtcNow());
+        ArbiterTransaction transaction;
+        try
+        {
+            transaction = OwnershipOperations.ForceTakeOver(cost.Group, entry, session, expected, cost.Store, by, reason, time.GetUtcNow());
+        }
+        catch (InvalidOperationException refusal)
+        {
+            throw new AdminException(ErrorSlugs.Conflict, CallOutcome.NotApplied, refusal.Message);
+        }
+
         if (!await register.CommitAsync(transaction, cancellationToken).ConfigureAwait(false))
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
                 $"{cost.Group} or its holder's session changed meanwhile: check again before deciding.");
         return OwnershipRecords.DecodeGroup(transaction.Writes.Single(w => w.Key == entry.Key).Value.Span).Epoch;
-    }
-
-    /// <summary>A holder that serves without the arbiter is stopped only by the fence of a store that gets its heartbeats (S6).</summary>
-    private static void RequireHeartbeatsAt(SiteId site, SiloIncarnation holder, ArbiterEntry session)
-    {
-        if (OwnershipRecords.DecodeSession(session.Value.Span).HeartbeatSites?.Contains(site) == false)
-            throw new AdminException(
-                ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"{holder} may be serving without the arbiter, and would not notice a takeover by site {site}, which it knows as removed "
-                + $"or far. Stop the silos of site {holder.Site}, then run 'operator repair --without {holder.Site}', or for a far site "
-                + "'operator far promote'.");
     }
 
     /// <summary>The holder may serve reads until its lease expires, whatever is recorded, so wait for that first.</summary>

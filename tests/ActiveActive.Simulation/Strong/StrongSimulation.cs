@@ -211,18 +211,21 @@ public sealed class StrongSimulation
     internal void Force(GroupId group, SiteId site)
     {
         var (record, history) = (Invariants.Record(group), Cells!.History(group));
-        var session = record.Holder is { } holder ? Arbiter.Register.Read(OwnershipKeys.Session(holder.Site, holder.Silo)) : null;
-        // The command refuses this too. When healing, that holder has lost its store.
-        if (!IsHealing && session is not null && OwnershipRecords.DecodeSession(session.Value.Span).HeartbeatSites?.Contains(site) == false)
-            return;
+        if (!CanForce(group, site)) return;
         World.Note("forced", group.Value, () => $"{group} to {site}");
         Arbiter.Apply(OwnershipOperations.ForceTakeOver(
-            group, Arbiter.Register.Read(OwnershipKeys.Group(group)), session, record.Epoch, Store(site).Member, "operator", "a drill",
-            DateTimeOffset.UnixEpoch));
+            group, Arbiter.Register.Read(OwnershipKeys.Group(group)), HolderSession(group), record.Epoch, Store(site).Member,
+            "operator", "a drill", DateTimeOffset.UnixEpoch));
         (history.ForcedAt, history.Acknowledged) = (Invariants.Record(group).Epoch, CellWrite.Root);
         LeasesOverlapUntil = World.Now + (long)Timings.ChallengerSpan.TotalMicroseconds;
         Cells.Count(CellEvent.ForcedTakeOver);
     }
+
+    private bool CanForce(GroupId group, SiteId site) =>
+        HolderSession(group) is not { } session || OwnershipRecords.DecodeSession(session.Value.Span).NoticesFenceAt(site);
+
+    private ArbiterEntry? HolderSession(GroupId group) =>
+        Invariants.Record(group).Holder is { } holder ? Arbiter.Register.Read(OwnershipKeys.Session(holder.Site, holder.Silo)) : null;
 
     private void Play()
     {
@@ -253,7 +256,8 @@ public sealed class StrongSimulation
         foreach (var store in _stores) (store.IsDown, store.Slowness) = (false, 0);
         foreach (var process in _processes.ToArray()) process.Wake();
         foreach (var group in Enumerable.Range(0, Cells is null ? 0 : Options.Groups).Select(i => new GroupId(i)))
-            if (!Invariants.Record(group).InSync.Any(m => Store(m).Member == m)) Force(group, World.Pick(Sites));
+            if (!Invariants.Record(group).InSync.Any(m => Store(m).Member == m))
+                Force(group, World.Pick(Sites.Where(site => CanForce(group, site)).ToArray()));
     }
 
     private void SayTakeOvers(bool isAutomatic)

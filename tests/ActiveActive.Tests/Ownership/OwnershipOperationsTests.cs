@@ -76,6 +76,19 @@ public sealed class OwnershipOperationsTests
         Assert.Contains("look again", error.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>S6.</summary>
+    [Fact]
+    public void ForceTakeOver_StoreGetsNoHeartbeatsOfTheHolder_IsRefused()
+    {
+        Hold();
+        var session = new SessionRecord("n1", 2, IsTombstone: false) { HeartbeatSites = [A] };
+        _register.Apply(ArbiterTransaction.Empty.Put(Session.Key, Session.Revision, OwnershipRecords.Encode(session)));
+
+        var error = Assert.Throws<InvalidOperationException>(
+            () => OwnershipOperations.ForceTakeOver(Group, Entry, Session, new Epoch(1), StoreB, "kim", "?", DateTimeOffset.UnixEpoch));
+        Assert.Contains("may be serving without the arbiter", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void ForceTakeOver_HolderRenewsMeanwhile_IsRefusedByTheArbiter()
     {

@@ -144,6 +144,9 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<SiteId>? HeartbeatSites { get; set; }
 
+    /// <summary>Whether a fence in that site's store ends whatever lease the silo has from heartbeats.</summary>
+    internal bool NoticesFenceAt(SiteId site) => HeartbeatSites?.Contains(site) != false;
+
     /// <summary>Whether the silo agrees to format 2 of strong state.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool TakesFormatTwo { get; set; }

@@ -37,8 +37,8 @@ public static class OwnershipOperations
     /// <param name="by">Who does it.</param>
     /// <param name="reason">Why.</param>
     /// <param name="at">When.</param>
-    /// <exception cref="InvalidOperationException">The epoch is not the expected one, or the session is not the holder's; nothing is
-    /// changed.</exception>
+    /// <exception cref="InvalidOperationException">The epoch is not the expected one, the session is not the holder's, or the holder
+    /// would not notice; nothing is changed.</exception>
     public static ArbiterTransaction ForceTakeOver(
         GroupId group, ArbiterEntry current, ArbiterEntry? holderSession, Epoch expected, InSyncMember store, string by, string reason,
         DateTimeOffset at)
@@ -56,6 +56,13 @@ public static class OwnershipOperations
         if (holderSession is null || holderSession.Key != OwnershipKeys.Session(holder.Site, holder.Silo))
             throw new InvalidOperationException($"{group} is held by {holder}: the entry of its session is needed.");
         var session = OwnershipRecords.DecodeSession(holderSession.Value.Span);
+
+        // A holder that serves without the arbiter is stopped only by the fence of a store that gets its heartbeats (S6).
+        if (!session.NoticesFenceAt(store.Site))
+            throw new InvalidOperationException(
+                $"{holder} may be serving without the arbiter, and would not notice a takeover by site {store.Site}, which it knows as "
+                + $"removed or far. Stop the silos of site {holder.Site}, then run 'operator repair --without {holder.Site}', or for a far "
+                + "site 'operator far promote'.");
         return session.Nonce != holder.Nonce || session.IsTombstone
             ? transaction.Expect(holderSession.Key, holderSession.Revision)
             : transaction.Put(holderSession.Key, holderSession.Revision, OwnershipRecords.Encode(session with { IsTombstone = true }));

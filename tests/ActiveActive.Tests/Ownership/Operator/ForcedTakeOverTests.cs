@@ -35,7 +35,7 @@ public sealed class ForcedTakeOverTests : OperatorTests
 
     /// <summary>S6.</summary>
     [Fact]
-    public async Task Do_StoreGetsNoHeartbeatsOfTheHolder_IsRefused()
+    public async Task Do_StoreGetsNoHeartbeatsOfTheHolder_IsRefusedWithARemedyThatWorks()
     {
         await HoldAsync(Group, 4, StoreA.Member);
         var session = new SessionRecord("n1", 2, IsTombstone: false) { HeartbeatSites = [A] };
@@ -43,7 +43,11 @@ public sealed class ForcedTakeOverTests : OperatorTests
         StoreB.Write(Group, 3, "ab");
         var cost = await Force.LookAsync(Group, StoreB, Stop);
 
-        await RefusedAsync(() => PassAsync(Force.DoAsync(cost, new Epoch(4), "kim", "a fire", Stop)), "may be serving without the arbiter");
+        await RefusedAsync(() => PassAsync(Force.DoAsync(cost, new Epoch(4), "kim", "a fire", Stop)), "operator repair --without a");
+
+        var repair = new PowerLossRepair(Register, [StoreB], LeaseSpan, "r1", Time) { Without = [A] };
+        await PassAsync(repair.RunAsync("kim", "a fire", _ => { }, Stop));
+        Assert.Equal([StoreB.Member], (await RecordAsync(Group)).InSync);
     }
 
     [Fact]
