@@ -227,6 +227,7 @@ public sealed partial class GroupHolder
                 break;
         }
 
+        // The answer may have confirmed a heartbeat.
         FollowLease(now);
         Advance();
         Pump(now);

@@ -162,7 +162,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
             GroupWhereabouts.ArbiterSilent =>
                 new ArbiterUnreachableException(
                     $"silo {engine.Silo} has not heard from the arbiter for a full lease, and group {group} does not go on without "
-                    + "it: its holder, a store or the site link has failed too. Bring the arbiter back."),
+                    + "it: failsafe is not possible, or its holder, a store or the site link has failed too. Bring the arbiter back."),
             GroupWhereabouts.NotCreated =>
                 new OwnerUnreachableException(
                     $"the arbiter knows no group {group}: create the groups of the installation first "

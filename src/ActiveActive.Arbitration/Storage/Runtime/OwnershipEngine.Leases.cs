@@ -16,6 +16,15 @@ internal sealed partial class OwnershipEngine
 
     public bool HasLease(HeldGroup held) => Now.SinceStart.Ticks < DeadlineTicksOf(held);
 
+    /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
+    public bool Serves(HeldGroup held)
+    {
+        // The thread may pause between the reads. A later deadline could be the next incarnation's, and an earlier time could be from
+        // before a handover was taken back.
+        var deadline = DeadlineTicksOf(held);
+        return held.IsServing && Now.SinceStart.Ticks < deadline;
+    }
+
     /// <inheritdoc cref="Protocol.Ownership.SiloOwnership.HasOrExpectsLease"/>
     public bool HasOrExpectsLease(GroupId group)
     {
@@ -63,7 +72,7 @@ internal sealed partial class OwnershipEngine
     }
 
     [LoggerMessage(EventId = 36, Level = LogLevel.Warning,
-        Message = "the arbiter takes no renewals. In failsafe, a second fault would stop strong state: restart no silo or store")]
+        Message = "the arbiter takes no renewals. Until it does, nothing can be taken over here: restart no silo or store")]
     private static partial void LogArbiterAway(ILogger logger);
 
     [LoggerMessage(EventId = 37, Level = LogLevel.Information, Message = "the arbiter takes renewals again")]

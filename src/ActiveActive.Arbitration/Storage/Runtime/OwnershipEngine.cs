@@ -122,9 +122,6 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         lock (_gate) return _ownership.IsFar(site);
     }
 
-    /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
-    public bool Serves(HeldGroup held) => HasLease(held) && held.IsServing;
-
     /// <summary>Lets time pass.</summary>
     public void Tick() => Step(now =>
     {
