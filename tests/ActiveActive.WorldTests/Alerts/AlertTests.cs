@@ -51,7 +51,7 @@ public sealed class AlertTests
         { Findings = ["StateDamaged", "HubBlocked"] },
         new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake")
         { Findings = ["SiteDown", "HubNotRead"] },
-        new("a silo is killed", (world, _) => world.BreakAsync(FaultKinds.Kill, "a-1")) { Findings = ["SiloLost"] },
+        new("a silo is killed", (world, _) => world.Access.BreakAsync(FaultKinds.Kill, "a-1")) { Findings = ["SiloLost"] },
     ];
 
     /// <summary>Alerts that cannot be triggered here, and why. Their rules are tested on recorded series.</summary>
@@ -126,8 +126,8 @@ public sealed class AlertTests
 
     private static async Task LoseLinkAndHubAsync(WatchedWorld world, CancellationToken stop)
     {
-        await world.BreakAsync(FaultKinds.Cut, "link:a-b");
-        await world.BreakAsync(FaultKinds.Pause, "hub-a");
+        await world.Access.BreakAsync(FaultKinds.Cut, "link:a-b");
+        await world.Access.BreakAsync(FaultKinds.Pause, "hub-a");
         foreach (var change in new[] { "add", "remove" })
             await world.WriteAsync("b", HttpMethod.Post, "/test/replicated/set/emptied", new() { [change] = "item" });
         foreach (var site in new[] { "a", "b" })
@@ -142,7 +142,7 @@ public sealed class AlertTests
 
     private static async Task LoseMembershipAsync(WatchedWorld world, CancellationToken stop)
     {
-        await world.BreakAsync(FaultKinds.Pause, "sql-b");
+        await world.Access.BreakAsync(FaultKinds.Pause, "sql-b");
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await world.Access.HealAsync("sql-b");
     }
@@ -150,8 +150,8 @@ public sealed class AlertTests
     /// <summary>The gateway that starts anew asks the site's database where its silos are. The other one knows.</summary>
     private static async Task LoseSiteAtOneGatewayAsync(WatchedWorld world, CancellationToken stop)
     {
-        await world.BreakAsync(FaultKinds.Pause, "sql-b");
-        await world.BreakAsync(FaultKinds.Kill, "gateway-a");
+        await world.Access.BreakAsync(FaultKinds.Pause, "sql-b");
+        await world.Access.BreakAsync(FaultKinds.Kill, "gateway-a");
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await world.Access.HealAsync("sql-b");
     }
@@ -167,7 +167,7 @@ public sealed class AlertTests
 
     private static async Task EraseHubAsync(WatchedWorld world, CancellationToken stop)
     {
-        await world.BreakAsync(FaultKinds.Erase, "hub-a");
+        await world.Access.BreakAsync(FaultKinds.Erase, "hub-a");
         await KeepWritingAsync(world, stop);
         await world.Access.HealAsync("link:a-b");
     }
@@ -184,14 +184,14 @@ public sealed class AlertTests
 
     private static async Task LoseStoreAsync(WatchedWorld world, CancellationToken stop)
     {
-        await world.BreakAsync(FaultKinds.Pause, "store-b");
+        await world.Access.BreakAsync(FaultKinds.Pause, "store-b");
         await Task.WhenAll(world.CallAsync(4, "b", AddToCounter, stop), world.CallAsync(4, "b", WriteRegister, stop));
         await world.Access.HealAsync("store-b");
     }
 
     private static async Task LoseArbiterAsync(WatchedWorld world, CancellationToken stop)
     {
-        foreach (var member in world.Access.World.Arbiters.Take(2)) await world.BreakAsync(FaultKinds.Pause, member.Name);
+        foreach (var member in world.Access.World.Arbiters.Take(2)) await world.Access.BreakAsync(FaultKinds.Pause, member.Name);
         await world.CallAsync(4, "a", WriteRegister, stop);
         foreach (var member in world.Access.World.Arbiters.Take(2)) await world.Access.HealAsync(member.Name);
     }
@@ -214,7 +214,7 @@ public sealed class AlertTests
 
     private static async Task LoseSiteAsync(WatchedWorld world, CancellationToken stop)
     {
-        await world.BreakAsync(FaultKinds.Kill, "site:b");
+        await world.Access.BreakAsync(FaultKinds.Kill, "site:b");
         await world.CallAsync(8, "a", AddToCounter, stop);
     }
 

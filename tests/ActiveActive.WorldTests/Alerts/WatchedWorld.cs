@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using ActiveActive.LocalWorld.Launch;
@@ -71,14 +70,6 @@ internal sealed class WatchedWorld : IAsyncDisposable
         });
         await enough.CancelAsync();
         await making.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>Begins a fault that lasts until it is healed.</summary>
-    public async Task BreakAsync(string kind, string target)
-    {
-        var order = new JsonObject { ["kind"] = kind, ["target"] = target, ["durationSeconds"] = 600 };
-        using var answer = await Access.SendAsync(HttpMethod.Post, $"{Access.Control}/faults", order, withKey: true);
-        Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
     }
 
     /// <summary>Calls a site repeatedly, ignoring the results.</summary>

@@ -72,6 +72,14 @@ internal sealed class WorldAccess : IDisposable
         return (await answer.Content.ReadFromJsonAsync(WorldJson.Default.IReadOnlyListFaultStatus))!;
     }
 
+    /// <summary>Begins a fault that lasts until it is healed.</summary>
+    public async Task BreakAsync(string kind, string target)
+    {
+        var order = new JsonObject { ["kind"] = kind, ["target"] = target, ["durationSeconds"] = 600 };
+        using var answer = await SendAsync(HttpMethod.Post, $"{Control}/faults", order, withKey: true);
+        Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
+    }
+
     /// <summary>
     /// Ends every fault of a target, or all there are. An order that was answered late has been repeated, and its fault is there twice.
     /// </summary>

@@ -174,6 +174,41 @@ public sealed class RollingUpdateTests : IDisposable
         await StartUnfitSiloAsync(launcher, access, writers, newcomer, refusal);
     }
 
+    /// <summary>S6: 0.2.0 would not wait for the lease of a heartbeat, so it must not serve a log that has one.</summary>
+    [Fact]
+    public async Task Heartbeat_MeetsAReleaseThatKnowsNone_IsLeftToThisOne()
+    {
+        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
+        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
+        await _programs.PrepareAsync("6f6b934");
+        _programs.Choose(Version.Today);
+        await using var launcher = LauncherProcess.Start(
+            Path.Combine(_folder, "world"), ["--profile", WorldOptions.Services, "--silos", "1", .. _programs.Options, .. Patience]);
+        using var access = await WorldAccess.OpenAsync(launcher);
+        var writers = new Writers(access);
+        await writers.WriteAsync("before", 10);
+        foreach (var member in access.World.Arbiters.Take(2)) await access.BreakAsync(FaultKinds.Pause, member.Name);
+        await Until.HoldsAsync("every session's lease to lapse", () => SessionLeases.FindUnlessAsync(access, hasLapsed: true));
+        await writers.WriteAsync("in-failsafe", 11);
+
+        await RestartAllAsync(access, Version.Released);
+
+        await Until.TrueAsync("a silo of 0.2.0 to refuse a log", () => access.World.Silos.Any(silo =>
+            File.ReadAllText(Path.Combine(launcher.Data, "logs", $"{silo.Name}.log"))
+                .Contains("cannot be served by this version", StringComparison.Ordinal)));
+        await RestartAllAsync(access, Version.Today);
+        await writers.RepeatAllAsync();
+        await writers.WriteAsync("after", 12);
+    }
+
+    /// <summary>Kills every silo, and then ends all faults.</summary>
+    private async Task RestartAllAsync(WorldAccess access, Version version)
+    {
+        foreach (var silo in access.World.Silos) await access.BreakAsync(FaultKinds.Kill, silo.Name);
+        _programs.Choose(version);
+        await access.HealAsync();
+    }
+
     /// <summary>A deploy that does not fit the data stops at its first silo, and the others serve everything.</summary>
     private async Task StartUnfitSiloAsync(LauncherProcess launcher, WorldAccess access, Writers writers, Version version, string refusal)
     {

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using ActiveActive.World;
 using ActiveActive.WorldTests.Harness;
 
@@ -8,7 +6,7 @@ namespace ActiveActive.WorldTests.Worlds;
 
 /// <summary>S6, F10: through gateways, on etcd and Redis.</summary>
 [Collection(ServicesWorldTests.Name)]
-public sealed partial class ArbiterOutageTests(ServicesWorld world) : WorldTests(world)
+public sealed class ArbiterOutageTests(ServicesWorld world) : WorldTests(world)
 {
     private readonly string _key = $"outage-{Guid.NewGuid():N}";
     private int _rounds;
@@ -16,12 +14,7 @@ public sealed partial class ArbiterOutageTests(ServicesWorld world) : WorldTests
     [Fact]
     public async Task Calls_EtcdHasNoQuorum_AllSucceed()
     {
-        foreach (var member in World.Access.World.Arbiters.Take(2))
-        {
-            var order = new JsonObject { ["kind"] = FaultKinds.Pause, ["target"] = member.Name, ["durationSeconds"] = 600 };
-            using var answer = await World.Access.SendAsync(HttpMethod.Post, $"{World.Access.Control}/faults", order, withKey: true);
-            Assert.Equal(HttpStatusCode.Created, answer.StatusCode);
-        }
+        foreach (var member in World.Access.World.Arbiters.Take(2)) await World.Access.BreakAsync(FaultKinds.Pause, member.Name);
 
         await CallThroughOutageAsync(() => World.Access.HealAsync());
     }
@@ -33,9 +26,6 @@ public sealed partial class ArbiterOutageTests(ServicesWorld world) : WorldTests
 
         await CallThroughOutageAsync(() => SetAlarmAsync("DEACTIVATE"));
     }
-
-    [GeneratedRegex(@"^activeactive_strong_lease_remaining_seconds\S* 0( |$)", RegexOptions.Multiline)]
-    private static partial Regex Lapsed();
 
     private async Task SetAlarmAsync(string action) => await SendOnceAsync(
         HttpMethod.Post, $"{World.Access.World.Arbiters[0].Endpoint}/v3/maintenance/alarm",
@@ -60,9 +50,7 @@ public sealed partial class ArbiterOutageTests(ServicesWorld world) : WorldTests
     private async Task<string?> CallUntilAsync(bool hasLapsed)
     {
         await CallAsync();
-        foreach (var silo in World.Access.World.Silos)
-            if (Lapsed().IsMatch(await World.Access.Http.GetStringAsync($"{silo.OperationsUrl}/metrics")) != hasLapsed) return silo.Name;
-        return null;
+        return await SessionLeases.FindUnlessAsync(World.Access, hasLapsed);
     }
 
     private async Task CallAsync()
