@@ -64,33 +64,21 @@ public sealed class StrongSimulationTests
     [Fact]
     public void Run_OnlyWritesAreTorn_BreaksNoInvariant()
     {
-        for (var seed = 1; seed <= 20; seed++)
-        {
-            var result = StrongSimulation.Run(Torn(seed, Mutant.None));
-            Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
-        }
+        for (var seed = 1; seed <= 20; seed++) RunUnbroken(Torn(seed, Mutant.None));
     }
 
     /// <summary>F3, S3: a holder wakes up after being replaced, and writes before it finds out.</summary>
     [Fact]
     public void Run_OnlyHoldersSleep_BreaksNoInvariant()
     {
-        for (var seed = 1; seed <= 20; seed++)
-        {
-            var result = StrongSimulation.Run(Sleepy(seed, Mutant.None));
-            Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
-        }
+        for (var seed = 1; seed <= 20; seed++) RunUnbroken(Sleepy(seed, Mutant.None));
     }
 
     /// <summary>Sites come and go, and each keeps its groups until an operator declares it lost. Then everything recovers.</summary>
     [Fact]
     public void Run_OperatorsKeepTheDecision_NothingIsTakenOverFromTheOtherSite()
     {
-        for (var seed = 1; seed <= 30; seed++)
-        {
-            var result = StrongSimulation.Run(new StrongOptions(seed) { TakeOversByHand = true });
-            Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
-        }
+        for (var seed = 1; seed <= 30; seed++) RunUnbroken(new StrongOptions(seed) { TakeOversByHand = true });
     }
 
     /// <summary>S12, S14.</summary>
@@ -133,11 +121,7 @@ public sealed class StrongSimulationTests
     [Fact]
     public void Run_OnlyStalls_EndsNoHoldAndNoActivation()
     {
-        for (var seed = 1; seed <= 30; seed++)
-        {
-            var result = StrongSimulation.Run(WithGuests(seed, Mutant.None) with { OnlyStalls = true });
-            Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
-        }
+        for (var seed = 1; seed <= 30; seed++) RunUnbroken(WithGuests(seed, Mutant.None) with { OnlyStalls = true });
     }
 
     [Fact]
@@ -191,11 +175,7 @@ public sealed class StrongSimulationTests
     [Fact]
     public void Run_ArbiterForgets_StoresStillTakeOneHolderPerEpoch()
     {
-        for (var seed = 1; seed <= 40; seed++)
-        {
-            var result = StrongSimulation.Run(new StrongOptions(seed) { ArbiterForgets = true });
-            Assert.True(result.Violation is null, $"seed {seed}: {result.Violation}");
-        }
+        for (var seed = 1; seed <= 40; seed++) RunUnbroken(new StrongOptions(seed) { ArbiterForgets = true });
     }
 
     public static TheoryData<Mutant, int> Mutants { get; } = new()

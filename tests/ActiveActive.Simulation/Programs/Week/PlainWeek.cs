@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using ActiveActive.Silo;
 using ActiveActive.Store.InMemory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -78,7 +79,8 @@ internal sealed class PlainWeek : IWeekVenue
             .AddGrainStorage("Default", (services, _) => new Database(_rows, () => _storeStall, services.GetRequiredService<Serializer>()));
 
         // A silo that is voted out would end this process.
-        builder.UseOrleans(silo => new Release(_release).AddTo(silo).AllowStalls().UseLocalhostClustering(port, gatewayPort: 0, _primary)
+        builder.UseOrleans(silo => new Release(_release).AddTo(silo).AddConnectionGate()
+            .UseLocalhostClustering(port, gatewayPort: 0, _primary)
             .UseInMemoryReminderService().Configure<ClusterMembershipOptions>(membership => membership.LivenessEnabled = false));
         _silos.Add(builder.Build());
         await _silos[^1].StartAsync();

@@ -6,8 +6,6 @@ namespace ActiveActive.Simulation.Programs;
 /// <summary>Holds up a silo's connections to the others. One silo of a process cannot be paused as a whole.</summary>
 internal static class SiloStall
 {
-    public static ISiloBuilder AllowStalls(this ISiloBuilder silo) => silo.AddConnectionGate();
-
     public static void Begin(IServiceProvider silo, Chore stall) =>
         silo.GetRequiredService<ConnectionGate>().Set(ConnectionFault.Stall, TimeSpan.FromSeconds(stall.Pieces));
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Silo;
 using ActiveActive.Simulation.Judging;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.SiteLink;
@@ -49,7 +50,7 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
             silo =>
             {
                 new Release(silo.Configuration[nameof(Release)] is null ? 1 : 2).AddTo(silo).AddMemoryGrainStorageAsDefault()
-                    .AllowStalls().Services.AddSingleton(meetings);
+                    .AddConnectionGate().Services.AddSingleton(meetings);
                 silo.Configure<StrongStateOptions>(o => o.Timings = new()
                 {
                     Duration = o.Timings.Duration, PeerSilence = o.Timings.PeerSilence, RebalanceAfter = TimeSpan.FromSeconds(1),
