@@ -28,6 +28,23 @@ public sealed class DoctorTests
         Assert.Contains("Strong:ResultRetention", finding.Remedy, StringComparison.Ordinal);
     }
 
+    /// <summary>F10.</summary>
+    [Theory]
+    [InlineData("down", "2 of 3 members of the arbiter are missing: one, two", "restart them")]
+    [InlineData("degraded", "3 of 3 members of the arbiter are degraded: one, two, three", "etcd is full")]
+    public void Arbiters_ThatStillRun_AreNotToBeRestarted(string others, string what, string remedy)
+    {
+        var world = new WorldDocument
+        {
+            Arbiters = [Process("one", "c", others), Process("two", "c", others), Process("three", "c", "degraded")],
+        };
+
+        var finding = Assert.Single(Diagnosis.Of(World() with { World = world }));
+
+        Assert.Equal(what, finding.What);
+        Assert.Contains(remedy, finding.Remedy, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("arbiter-a", "1 of 3 members of the arbiter is missing: arbiter-a")]
     [InlineData("far-arbiter", "the far site's arbiter is missing")]

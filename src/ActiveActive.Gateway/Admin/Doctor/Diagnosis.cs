@@ -222,11 +222,17 @@ internal static class Diagnosis
                     "restart it: without it that site records no cut, and cannot be promoted")
                 { Process = far.Name }, found);
         WorldProcess[] arbiters = [.. isFar[false].Where(p => MissingParts.IsMissing(p, world))];
+
+        // Members that run are degraded when the others are down, or when etcd is full. A restart mends neither.
+        var allRun = arbiters.All(member => member.Status == WorldStatus.Degraded);
+        if (!allRun) arbiters = [.. arbiters.Where(member => member.Status != WorldStatus.Degraded)];
+        var state = allRun ? "degraded" : "missing";
+        var remedy = allRun ? "check their network, and the silos' log for 'etcd is full'" : "restart them";
         if (arbiters.Length > 0)
             yield return WithItsEnd(
                 new(Sign.ArbitersDown, "", $"{arbiters.Length} of {isFar[false].Count()} members of the arbiter "
-                    + $"{(arbiters.Length == 1 ? "is" : "are")} missing: {string.Join(", ", arbiters.Select(m => m.Name))}",
-                    "restart them: without a majority, a second fault would stop strong state")
+                    + $"{(arbiters.Length == 1 ? "is" : "are")} {state}: {string.Join(", ", arbiters.Select(m => m.Name))}",
+                    $"{remedy}: without a majority, a second fault would stop strong state")
                 { Process = arbiters[0].Name }, found);
     }
 
