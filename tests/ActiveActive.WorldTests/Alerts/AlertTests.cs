@@ -184,6 +184,8 @@ public sealed class AlertTests
 
     private static async Task LoseStoreAsync(WatchedWorld world, CancellationToken stop)
     {
+        // Site b loses only the groups that it has, and of those only what site a's store has caught up on since the cut.
+        await world.Access.Admin.PlaceAsync(groups: null, "b");
         await world.Access.BreakAsync(FaultKinds.Pause, "store-b");
         await Task.WhenAll(world.CallAsync(4, "b", AddToCounter, stop), world.CallAsync(4, "b", WriteRegister, stop));
         await world.Access.HealAsync("store-b");

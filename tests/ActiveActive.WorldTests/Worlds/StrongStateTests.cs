@@ -75,7 +75,7 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
             var odd = Enumerable.Range(0, 64).Where(g => g % 2 == 1).ToArray();
             foreach (var (groups, to) in new[] { (null, "b"), (null, "a"), (odd, "b") })
             {
-                await MoveAsync(admin, groups, to);
+                await admin.PlaceAsync(groups, to, World.Troubles);
                 await MoveOnAsync();
             }
         }
@@ -112,17 +112,6 @@ public abstract class StrongStateTests(WorldFixture world) : WorldTests(world)
             return Until.TrueAsync("every key to be written again", () => writers.Any(w => w.IsFaulted)
                 || Enumerable.Range(0, keys.Length).All(k => Volatile.Read(ref written[k]) > before[k] + 1));
         }
-    }
-
-    private async Task MoveAsync(AdminClient admin, int[]? groups, string to)
-    {
-        var stop = TestContext.Current.CancellationToken;
-        // A store that is catching up cannot have them yet.
-        await EventuallyAsync($"the groups to be with site {to}", async () =>
-            (await admin.MoveAsync(groups, to, stop)).Items.FirstOrDefault(m => !m.Moved)?.Detail);
-        await EventuallyAsync("a gateway to tell so", async () => (await admin.GetOwnershipAsync(stop)).Groups.FirstOrDefault(
-            g => (groups is null || groups.Contains(g.Group))
-                && (g.Owner != to || !g.IsLive || g.LeaseRemainingMs is null or <= 0 || g.InSync.Count != 2))?.ToString());
     }
 
     /// <summary>
