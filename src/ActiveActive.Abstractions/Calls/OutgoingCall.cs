@@ -9,15 +9,16 @@ internal sealed class OutgoingCall(
     GrainReference grain, IInvokable request, IGrainContext? source, IOutgoingGrainCallFilter[] filters, Func<Task<Response>> send)
     : IOutgoingGrainCallContext
 {
+    private readonly GrainId? _service = CallSource.Service;
     private int _stage;
 
     public IInvokable Request => request;
 
     public object Grain => grain;
 
-    public IGrainContext? SourceContext => source;
+    public IGrainContext? SourceContext => _service is null ? source : null;
 
-    public GrainId? SourceId => source?.GrainId;
+    public GrainId? SourceId => _service ?? source?.GrainId;
 
     public GrainId TargetId => grain.GrainId;
 

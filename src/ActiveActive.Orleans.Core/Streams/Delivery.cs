@@ -208,6 +208,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
 
     private async Task<Handshake?> CallAsync(Func<IAddressable, Task<Handshake?>> call)
     {
+        CallSource.ActAs(stream.Orleans.Agent);
         if (_roaming is not null) return await _roaming.CallAsync(call);
         try
         {

@@ -21,6 +21,9 @@ internal sealed class OrleansStreams(IServiceProvider services)
     /// <inheritdoc cref="StreamInternals.FindHubConnections"/>
     public static MethodInvoker HubConnections => StreamInternals.FindHubConnections();
 
+    /// <summary>The source of deliveries. Orleans' come from a pulling agent, which is a system target.</summary>
+    public GrainId Agent { get; } = CallSource.ServiceId("streams", services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
+
     public IStreamPubSub Implicit => field ??=
         (IStreamPubSub)StreamInternals.PubSub.Invoke(services.GetService(StreamInternals.ProviderRuntime), StreamPubSubType.ImplicitOnly)!;
 

@@ -40,6 +40,7 @@ internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings setting
     private async Task CopyAsync(IIncomingGrainCallContext context, string provider, SiteId site)
     {
         var (grain, type) = (context.TargetId, context.InterfaceType);
+        var source = CallSource.Of(context);
         try
         {
             // Orleans clears the request once it is answered.
@@ -47,8 +48,8 @@ internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings setting
             RequestContext.Set(CopyKey, true);
             await _copies.JoinAsync((grain, site), async () =>
             {
-                var answer =
-                    await services.GetRequiredService<SiteLinkCalls>().SendAsync(site, new(grain, type), request, CallTarget.Observer);
+                var answer = await services.GetRequiredService<SiteLinkCalls>()
+                    .SendAsync(site, source, new(grain, type), request, CallTarget.Observer);
                 if (answer.Exception is { } error) throw error;
             });
         }

@@ -4,6 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.CodeGeneration;
 using Orleans.Runtime;
+using Orleans.Serialization;
+using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Traffic;
 
@@ -13,7 +15,7 @@ namespace ActiveActive.Traffic;
 /// </summary>
 /// <remarks>Orleans lets nobody choose those ids, so this uses members that are not public.</remarks>
 /// <param name="carrier">The container whose id all take.</param>
-internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrainCallFilter
+internal sealed class ClientObservers(IServiceProvider carrier)
 {
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<GrainId, Observer> _observers = new();
@@ -37,7 +39,7 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
     public void AddTo(IServiceCollection services)
     {
         services.Replace(ServiceDescriptor.Singleton(Identity.GetType(), Identity));
-        services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter>(this));
+        services.Insert(0, ServiceDescriptor.Singleton<IIncomingGrainCallFilter>(client => new Boundary(this, client)));
         Intercept<IClusterClient>(services);
         Intercept<IGrainFactory>(services);
     }
@@ -93,30 +95,6 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
         lock (_lock) Remove(reference.GrainId);
     }
 
-    /// <summary>An observer takes one call at a time, which each client ensures only for its own cluster's.</summary>
-    public async Task Invoke(IIncomingGrainCallContext context)
-    {
-        if (context.Grain is OpenCalls)
-        {
-            // Past the application's filters (S31).
-            context.Response = await context.Request.Invoke().ConfigureAwait(false);
-            return;
-        }
-
-        HiddenContext.Hide();
-        var turn = context.Request is IRequest request && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
-            ? _observers.GetValueOrDefault(context.TargetId)?.Turn : null;
-        if (turn is not null) await turn.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            await context.Invoke().ConfigureAwait(false);
-        }
-        finally
-        {
-            turn?.Release();
-        }
-    }
-
     private static void Register(object table, Observer observer)
     {
         if (observer.Target.TryGetTarget(out var target)) ClientInternals.Register(table, observer.Id, target);
@@ -163,6 +141,44 @@ internal sealed class ClientObservers(IServiceProvider carrier) : IIncomingGrain
                     return null;
                 default:
                     return targetMethod.Invoke(Parts.Grains, BindingFlags.DoNotWrapExceptions, null, args, null);
+            }
+        }
+    }
+
+    /// <summary>The first incoming filter of a cluster's client.</summary>
+    private sealed class Boundary(ClientObservers observers, IServiceProvider client) : IIncomingGrainCallFilter
+    {
+        // Resolved late: it is one of them.
+        private IIncomingGrainCallFilter[] Later =>
+            field ??= [.. client.GetServices<IIncomingGrainCallFilter>().SkipWhile(filter => filter != this).Skip(1)];
+
+        private DeepCopier<Response> Responses => field ??= client.GetRequiredService<DeepCopier<Response>>();
+
+        /// <summary>An observer takes one call at a time, which each client ensures only for its own cluster's.</summary>
+        public async Task Invoke(IIncomingGrainCallContext context)
+        {
+            if (context.Grain is OpenCalls)
+            {
+                // Past the application's filters (S31).
+                context.Response = await context.Request.Invoke().ConfigureAwait(false);
+                return;
+            }
+
+            var source = CallSource.Take(context);
+            HiddenContext.Hide();
+            var rest = source == context.SourceId
+                ? context
+                : new IncomingCall(context, source, context.Grain, IncomingCall.FiltersOf(context.Grain, Later), Responses);
+            var turn = context.Request is IRequest request && (request.Options & InvokeMethodOptions.AlwaysInterleave) == 0
+                ? observers._observers.GetValueOrDefault(context.TargetId)?.Turn : null;
+            if (turn is not null) await turn.WaitAsync().ConfigureAwait(false);
+            try
+            {
+                await rest.Invoke().ConfigureAwait(false);
+            }
+            finally
+            {
+                turn?.Release();
             }
         }
     }

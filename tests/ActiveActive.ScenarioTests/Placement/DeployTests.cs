@@ -86,7 +86,7 @@ public sealed class DeployTests
         SiteLinkCalls link = null!;
         await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddOutgoingGrainCallFilter(call =>
         {
-            if (call.Grain is IScripted) bytes = link.Encode(new(call.TargetId, call.InterfaceType, version), call.Request);
+            if (call.Grain is IScripted) bytes = link.Encode(call.SourceId, new(call.TargetId, call.InterfaceType, version), call.Request);
             return call.Invoke();
         }));
         link = sites.B.Services.GetRequiredService<SiteLinkCalls>();

@@ -44,7 +44,7 @@ public sealed class FrontEndTests
         Assert.Equal($"{new Pouch().Coins + 4}", await PayAsync());
     }
 
-    internal static async Task<WebApplication> StartAsync(ScriptedSites sites)
+    internal static async Task<WebApplication> StartAsync(ScriptedSites sites, Action<IClientBuilder>? configure = null)
     {
         var builder = WebApplication.CreateSlimBuilder(
         [
@@ -56,6 +56,7 @@ public sealed class FrontEndTests
         {
             var silo = (site == sites.A.Id ? sites.A : sites.B).Services.GetRequiredService<ILocalSiloDetails>();
             client.Configure<ClusterOptions>(o => o.ClusterId = silo.ClusterId).UseStaticClustering(silo.GatewayAddress.Endpoint);
+            configure?.Invoke(client);
         });
         var app = builder.Build();
         await app.StartAsync();

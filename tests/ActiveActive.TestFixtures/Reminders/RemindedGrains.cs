@@ -25,7 +25,7 @@ public abstract class Reminded : Scripted, IRemindable, IIncomingGrainCallFilter
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        _isFromOrleans = context.SourceId?.IsSystemTarget() == true;
+        _isFromOrleans = context.SourceId is { } source && source.IsSystemTarget() && !source.Type.AsSpan().StartsWith("sys.svc.aa."u8);
         return context.Invoke();
     }
 

@@ -7,7 +7,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// The last of our incoming filters. The application's, which follow, see only its own calls to its real grains, and none of our entries in
-/// the request context (S31).
+/// the request context (S31). They see the caller as the source, whichever silo has sent the call on (S36).
 /// </summary>
 internal sealed class ApplicationBoundary(IServiceProvider services) : IIncomingGrainCallFilter
 {
@@ -38,17 +38,17 @@ internal sealed class ApplicationBoundary(IServiceProvider services) : IIncoming
 
     private Task Enter(IIncomingGrainCallContext context)
     {
+        var source = CallSource.Take(context);
         HiddenContext.Hide();
         var hasTheirs = Later.Length > LaterOurs.Length || context.Grain is IIncomingGrainCallFilter;
-        return hasTheirs && (context.Grain is StrongRelay || OwnCalls.Includes(context.Request)) ? PassByAsync(context) : context.Invoke();
+        if (!hasTheirs) return context.Invoke();
+        if (context.Grain is StrongRelay || OwnCalls.Includes(context.Request))
+            return RunAsync(context, source, Array.FindAll(IncomingCall.FiltersOf(context.Grain, LaterOurs), OwnCalls.AreSeenBy));
+        return source == context.SourceId ? context.Invoke() : RunAsync(context, source, IncomingCall.FiltersOf(context.Grain, Later));
     }
 
-    private async Task PassByAsync(IIncomingGrainCallContext context)
-    {
-        var filters = context.Grain is IIncomingGrainCallFilter own && OwnCalls.AreSeenBy(own) ? [.. LaterOurs, own] : LaterOurs;
-        await new IncomingCall(context, context.Grain, filters).Invoke();
-        context.Response = Responses.Copy(context.Response);
-    }
+    private Task RunAsync(IIncomingGrainCallContext context, GrainId? source, IIncomingGrainCallFilter[] filters) =>
+        new IncomingCall(context, source, context.Grain, filters, Responses).Invoke();
 }
 
 /// <summary>The same for <c>OnActivateAsync</c>, which has the request context of the first call before any filter has run.</summary>
@@ -65,6 +65,7 @@ internal sealed class ActivationBoundary(IServiceProvider services) : IConfigure
 
     public Task OnStart(CancellationToken cancellationToken = default)
     {
+        SiloInternals.RemoveInPlace(CallSource.Key);
         if (HiddenContext.FindShown() is not { } entries) return Task.CompletedTask;
         foreach (var entry in entries) SiloInternals.RemoveInPlace(entry.Key);
         Activations.Running?.StartingContext = entries;

@@ -31,7 +31,7 @@ internal readonly record struct ArrivedCall(
         var resent = RequestContext.Get(ResentKey) is int count && RequestContext.Remove(ResentKey) ? count : 0;
         var caller = (request.Options & InvokeMethodOptions.OneWay) != 0 && resent != Awaited ? Caller.Nobody
             : stays ? Caller.Router
-            : IsInSilo(context.SourceId) ? Caller.Silo : Caller.Client;
+            : CallSource.IsInSilo(context.SourceId) ? Caller.Silo : Caller.Client;
         return new(context, request, caller, resent, CallCycles.Receive());
     }
 
@@ -43,7 +43,4 @@ internal readonly record struct ArrivedCall(
         AlwaysInterleaves = AlwaysInterleaves,
         IsFromItself = Context.SourceId == Context.TargetId,
     };
-
-    /// <summary>Whether it is a grain, or other code in a silo: Orleans names that client after the silo that hosts it.</summary>
-    private static bool IsInSilo(GrainId? sender) => sender is not { } id || !id.IsClient() || id.Key.AsSpan().StartsWith("hosted-"u8);
 }

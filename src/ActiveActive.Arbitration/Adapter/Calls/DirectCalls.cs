@@ -51,6 +51,7 @@ internal sealed class DirectCalls(
             || owner.Site == runtime.Engine.Site) return null;
 
         crossings.Count(caller.GrainContext?.GrainId, grain.GrainId, hasCrossed: true);
+        var source = CallSource.Of(grain.GrainId, caller);
         // The request's own filter joins the call to its transaction.
         var call = new OutgoingCall(grain, request, caller.GrainContext, request is IOutgoingGrainCallFilter own ? [own] : [], SendAsync);
         try
@@ -68,13 +69,13 @@ internal sealed class DirectCalls(
         {
             if (isOneWay)
             {
-                oneWay.Keep(Addressee.Of(grain), request, resent: 0);
+                oneWay.Keep(source, Addressee.Of(grain), request, resent: 0);
                 return Response.Completed;
             }
 
             try
             {
-                return await link.SendAsync(owner.Site, Addressee.Of(grain), request).ConfigureAwait(false);
+                return await link.SendAsync(owner.Site, source, Addressee.Of(grain), request).ConfigureAwait(false);
             }
             catch (SiteUnavailableException)
             {

@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 /// Makes the silo's grain calls, and notes of each whose work it is: a step of the running call (<see cref="CallEffects"/>), a link of a
 /// possible cycle (<see cref="CallCycles"/>), or work that a handover lets finish (<see cref="WorkAge"/>).
 /// </summary>
-/// <remarks>A call that is none of these costs three lookups; an outgoing call filter would allocate.</remarks>
+/// <remarks>A call that is none of these costs a few lookups; an outgoing call filter would allocate.</remarks>
 internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations activations) : IGrainReferenceRuntime
 {
     /// <summary>The key of Orleans' runtime without outgoing filters. Those run around all of ours.</summary>
@@ -41,13 +41,17 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     }
 
     /// <inheritdoc/>
-    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        SenderOf(reference, request) is { } sender
+    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        using var source = ReplaceSource(reference);
+        return SenderOf(reference, request) is { } sender
             ? SendAsync<T>(sender, reference, request, options) : calls.InvokeMethodAsync<T>(reference, request, options);
+    }
 
     /// <inheritdoc/>
     public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        using var source = ReplaceSource(reference);
         if ((options & InvokeMethodOptions.OneWay) != 0)
             using (BeginOneWay(request)) return calls.InvokeMethodAsync(reference, request, options);
 
@@ -59,12 +63,22 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        using var source = ReplaceSource(reference);
         using var own = BeginOneWay(request);
         calls.InvokeMethod(reference, request, options);
     }
 
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => calls.Cast(grain, interfaceType);
+
+    /// <returns>What undoes it; null if nothing was changed.</returns>
+    private static CapturedContext? ReplaceSource(GrainReference reference)
+    {
+        if (!CallSource.NeedsReplacing) return null;
+        var before = CapturedContext.Capture();
+        CallSource.Replace(reference.GrainId);
+        return before;
+    }
 
     /// <summary>Nobody waits for it, so it is work of its own.</summary>
     private static CapturedContext BeginOneWay(IInvokable request)

@@ -31,13 +31,13 @@ internal sealed partial class OneWayCalls(
     }
 
     /// <summary>Takes a call, with the running request context. Never throws.</summary>
-    public void Keep(Addressee target, IInvokable request, int resent)
+    public void Keep(GrainId? source, Addressee target, IInvokable request, int resent)
     {
         var grain = target.Grain;
         try
         {
             // Orleans clears a request once it is answered, and these bytes also say how much memory it takes.
-            var (group, call) = (runtime.GroupOf(grain), new Kept(grain, link.Encode(target, request)) { Resent = resent });
+            var (group, call) = (runtime.GroupOf(grain), new Kept(grain, link.Encode(source, target, request)) { Resent = resent });
             Engine.Waiting.Add(call.Payload.Length, "an owner");
             Interlocked.Increment(ref _count);
             lock (_lines)
@@ -116,7 +116,7 @@ internal sealed partial class OneWayCalls(
     private Task<Response> SendHere(Kept kept)
     {
         var call = calls.Deserialize(kept.Payload)!;
-        foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
+        call.ImportContext();
         RequestContext.Set(ArrivedCall.ResentKey, kept.Resent);
         var (missing, request) = (services.GetRequiredService<MissingClasses>(), (IRequest)call.Request);
         if (missing.IsMisplaced(call.Addressee))

@@ -18,6 +18,8 @@ internal sealed class OtherSiteCalls(
 
     private SiteLinkCalls Link => field ??= services.GetRequiredService<SiteLinkCalls>();
 
+    private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
+
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
         IsKnownHere(reference) ? orleans.InvokeMethodAsync<T>(reference, request, options) : new(CallAsync<T>(reference, request, options));
@@ -40,7 +42,7 @@ internal sealed class OtherSiteCalls(
 
     private async Task<T?> CallAsync<T>(GrainReference observer, IInvokable request, InvokeMethodOptions options)
     {
-        var answer = SendAsync(observer, request, options);
+        var answer = SendAsync(CallSource.Of(observer.GrainId, Contexts), observer, request, options);
         answer.Ignore();
         if ((options & InvokeMethodOptions.OneWay) != 0) return default;
         var response = await answer;
@@ -48,27 +50,29 @@ internal sealed class OtherSiteCalls(
         return (T?)response.Result;
     }
 
-    private Task<Response> SendAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options)
+    private Task<Response> SendAsync(GrainId? source, GrainReference observer, IInvokable request, InvokeMethodOptions options)
     {
         if (observer.GrainId.IsClient())
-            return Clients.CallAsync(
-                observer.GrainId, isHere => isHere ? SendHereAsync(observer, request, options) : SeekAsync(observer, request, options));
+            return Clients.CallAsync(observer.GrainId, isHere => isHere
+                ? SendHereAsync(source, observer, request, options)
+                : SeekAsync(source, observer, request, options));
         var (site, id) = ObserverIds.Untag(observer.GrainId);
         if (site != services.GetRequiredService<ISiteIdentity>().Site)
-            return Link.SendAsync(site, new(id, observer.InterfaceType), request, CallTarget.Observer).AsTask();
+            return Link.SendAsync(site, source, new(id, observer.InterfaceType), request, CallTarget.Observer).AsTask();
         // The state that holds it has been handed over to its site.
         var plain = services.GetRequiredService<IGrainFactory>().GetGrain(id, observer.InterfaceType);
-        return SendHereAsync((GrainReference)plain, request, options);
+        return SendHereAsync(source, (GrainReference)plain, request, options);
     }
 
     /// <summary>Tries the next place only if the call has certainly not arrived.</summary>
-    private async Task<Response> SeekAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options)
+    private async Task<Response> SeekAsync(GrainId? source, GrainReference observer, IInvokable request, InvokeMethodOptions options)
     {
         foreach (var peer in services.GetService<ISiteLink>()?.Peers ?? [])
         {
             try
             {
-                var answer = await Link.SendAsync(peer.Site, new(observer.GrainId, observer.InterfaceType), request, CallTarget.Observer);
+                var answer = await Link.SendAsync(
+                    peer.Site, source, new(observer.GrainId, observer.InterfaceType), request, CallTarget.Observer);
                 if (answer.Exception is not { } error) return answer;
                 if (error is not ClientNotAvailableException && (options & InvokeMethodOptions.OneWay) == 0) return answer;
             }
@@ -80,9 +84,12 @@ internal sealed class OtherSiteCalls(
 
         // The client may have connected here by now. If not, Orleans fails the call as for any client that has gone.
         Clients.Forget(observer.GrainId);
-        return await SendHereAsync(observer, request, options);
+        return await SendHereAsync(source, observer, request, options);
     }
 
-    private async Task<Response> SendHereAsync(GrainReference observer, IInvokable request, InvokeMethodOptions options) =>
-        Response.FromResult(await orleans.InvokeMethodAsync<object>(observer, request, options));
+    private async Task<Response> SendHereAsync(GrainId? source, GrainReference observer, IInvokable request, InvokeMethodOptions options)
+    {
+        CallSource.Restore(observer.GrainId, source, Contexts);
+        return Response.FromResult(await orleans.InvokeMethodAsync<object>(observer, request, options));
+    }
 }

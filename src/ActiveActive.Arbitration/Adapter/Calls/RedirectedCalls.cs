@@ -67,6 +67,7 @@ internal sealed class RedirectedCalls(
         if ((options & InvokeMethodOptions.OneWay) == 0 && !WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false)
             WorkAge.NoteGrain();
         var arguments = Arguments(request);
+        var source = CallSource.Of(reference.GrainId, Contexts);
         if (Runtime.Engine.StalledPeers.HasStalls && (options & InvokeMethodOptions.OneWay) == 0)
             await Runtime.Engine.StalledPeers.WhenResolved(Runtime.GroupOf(reference.GrainId))
                 .WaitAsync(LimitOf(request), Runtime.Engine.Clock, request.GetCancellationToken());
@@ -76,11 +77,13 @@ internal sealed class RedirectedCalls(
                 && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
                 return (T?)answer.Result;
 
+            CallSource.Restore(reference.GrainId, source, Contexts);
             CallCycles.Send(reference.GrainId);
             return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
         }
         catch (ActiveActiveException refusal) when (Concerns(reference, request, refusal))
         {
+            CallSource.State(reference.GrainId, source);
             return await FollowAsync<T>(reference, request, options, arguments, refusal).ConfigureAwait(false);
         }
     }

@@ -26,19 +26,21 @@ internal sealed class SiteLinkCalls(
     /// <exception cref="SiteUnavailableException">The site cannot be reached; not applied.</exception>
     /// <exception cref="ActiveActiveException">Its outcome says what became of the call.</exception>
     public ValueTask<Response> SendAsync(
-        SiteId site, Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance) =>
+        SiteId site, GrainId? source, Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance) =>
         request is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0
-            ? new(SendOneWayAsync(site, Encode(target, request, kind)))
-            : SendAsync(site, Encode(target, request, kind), DeadlineOf(request), request.GetCancellationToken());
+            ? new(SendOneWayAsync(site, Encode(source, target, request, kind)))
+            : SendAsync(site, Encode(source, target, request, kind), DeadlineOf(request), request.GetCancellationToken());
 
     /// <summary>Passes a one-way call on. The response says whether that site has taken it, not whether it has run.</summary>
     public Task<Response> SendOneWayAsync(SiteId site, byte[] payload) => SendAsync(site, payload, Longest, default).AsTask();
 
     /// <summary>A call as it crosses the link, with the running request context.</summary>
-    public byte[] Encode(Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
+    public byte[] Encode(GrainId? source, Addressee target, IInvokable request, CallTarget kind = CallTarget.SingleInstance)
     {
         var context = RequestContext.Entries.ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal);
-        var call = calls.SerializeToArray(new ForwardedCall(target.Grain, target.Interface, request, context, kind, target.Version));
+        context.Remove(CallSource.Key);
+        var call = calls.SerializeToArray(
+            new ForwardedCall(target.Grain, target.Interface, request, context, kind, target.Version, source));
         if (kind != CallTarget.SingleInstance) return call;
         byte[] payload = [.. call, .. addressees.SerializeToArray(target), 0, 0, 0, 0];
         BinaryPrimitives.WriteInt32LittleEndian(payload.AsSpan(^sizeof(int)), call.Length);
@@ -95,6 +97,8 @@ internal sealed class SiteLinkCalls(
 /// <param name="Request">The request as the caller's reference made it; an <c>IInvokable</c>.</param>
 /// <param name="Context">The caller's request context.</param>
 /// <param name="Kind">What the sender takes the target for.</param>
+/// <param name="Version">The caller's version of the interface.</param>
+/// <param name="Source">The caller; null from a silo of 0.2.0 or older.</param>
 [GenerateSerializer, Immutable, Alias("aa.ForwardedCall")]
 internal sealed record ForwardedCall(
     [property: Id(0)] GrainId Target,
@@ -102,9 +106,17 @@ internal sealed record ForwardedCall(
     [property: Id(2)] object Request,
     [property: Id(3)] Dictionary<string, object> Context,
     [property: Id(4)] CallTarget Kind,
-    [property: Id(5)] ushort? Version = null)
+    [property: Id(5)] ushort? Version = null,
+    [property: Id(6)] GrainId? Source = null)
 {
     public Addressee Addressee => new(Target, Interface, Version);
+
+    /// <summary>Makes its context and its source those of the next call.</summary>
+    public void ImportContext()
+    {
+        foreach (var (key, value) in Context) RequestContext.Set(key, value);
+        CallSource.State(Target, Source);
+    }
 }
 
 /// <summary>Why a call goes to another site.</summary>
@@ -129,7 +141,7 @@ internal sealed class SiteLinkCallForwarder(SiteLinkCalls calls) : IStrongCallFo
     {
         try
         {
-            call.Response = await calls.SendAsync(owner.OwnerSite, Addressee.Of(call), call.Request);
+            call.Response = await calls.SendAsync(owner.OwnerSite, CallSource.Of(call), Addressee.Of(call), call.Request);
             return true;
         }
         catch (SiteUnavailableException)

@@ -66,7 +66,7 @@ internal sealed partial class StrongCallHandler(
         if (call.Kind == CallTarget.SingleInstance && !Classes.RunsHere(addressee))
             return await PassOnAsync(request, addressee, invokable, cancellationToken);
         var target = References.To(addressee);
-        foreach (var (key, value) in call.Context) RequestContext.Set(key, value);
+        call.ImportContext();
         var isOneWay = invokable is IRequest made && (made.Options & InvokeMethodOptions.OneWay) != 0;
         if (call.Kind != CallTarget.Observer) RequestContext.Set(StrongGroups.NotForwarded, call.Target);
         for (var i = 0; i < invokable.GetArgumentCount(); i++)

@@ -94,7 +94,7 @@ internal sealed class StrongRedirects(
 
     private void Keep(in ArrivedCall call)
     {
-        oneWay.Keep(Addressee.Of(call.Context), call.Request, call.Resent);
+        oneWay.Keep(CallSource.Of(call.Context), Addressee.Of(call.Context), call.Request, call.Resent);
         call.Context.Result = null;
     }
 }

@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.CodeGeneration;
 using Orleans.Metadata;
+using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Arbitration;
@@ -19,6 +20,8 @@ internal sealed class FarReads(FarSiteRuntime far, IStrongStateCodec codec, ISer
     /// <summary>Ours are about owners. Resolved late: one of them depends on this class.</summary>
     private IIncomingGrainCallFilter[] Filters =>
         field ??= [.. services.GetServices<IIncomingGrainCallFilter>().Where(filter => filter.GetType().Assembly != GetType().Assembly)];
+
+    private DeepCopier<Response> Responses => field ??= services.GetRequiredService<DeepCopier<Response>>();
 
     /// <summary>What keeps a class with the attribute from being read this way; null if nothing does.</summary>
     public static string? FindProblem(Type grainClass) =>
@@ -44,8 +47,9 @@ internal sealed class FarReads(FarSiteRuntime far, IStrongStateCodec codec, ISer
             [.. reader.Constructor.GetParameters().Select(p => p.IsDefined(typeof(StrongStateAttribute)) ? states[next++] : Service(p))],
             null);
         request.SetTarget(new Target(grain));
+        var source = CallSource.Take(call);
         HiddenContext.Hide();
-        await new IncomingCall(call, grain, grain is IIncomingGrainCallFilter own ? [.. Filters, own] : Filters).Invoke();
+        await new IncomingCall(call, source, grain, IncomingCall.FiltersOf(grain, Filters), Responses).Invoke();
         return true;
 
         object? Service(ParameterInfo parameter) => parameter.GetCustomAttribute<FromKeyedServicesAttribute>() is { } keyed

@@ -24,6 +24,7 @@ internal sealed partial class ReminderCalls(
 
     private readonly Lazy<IGrainFactory> _grains = new(services.GetRequiredService<IGrainFactory>);
     private readonly Lazy<StrongStateRuntime> _runtime = new(services.GetRequiredService<StrongStateRuntime>);
+    private readonly GrainId _source = CallSource.ServiceId("reminders", services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
 
     /// <summary>Makes a call.</summary>
     /// <param name="tick">The reminder.</param>
@@ -78,6 +79,7 @@ internal sealed partial class ReminderCalls(
 
     private async Task<bool> CallAsync(GrainId grain, string name, Func<Task> call, CancellationToken stopping)
     {
+        CallSource.ActAs(_source);
         try
         {
             await call().ConfigureAwait(false);
