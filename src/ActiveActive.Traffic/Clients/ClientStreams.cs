@@ -12,7 +12,7 @@ namespace ActiveActive.Traffic;
 /// </summary>
 /// <param name="carrier">The container of the routed references.</param>
 /// <param name="observers">Makes a consumer known.</param>
-internal sealed class ClientStreams(IServiceProvider carrier, ClientObservers observers) : IKeyedServiceProvider
+internal sealed class ClientStreams(IServiceProvider carrier, ClientObservers observers)
 {
     /// <summary>The shared providers, each with the client that serves it for good: its handles belong to that one.</summary>
     private readonly ConcurrentDictionary<string, IServiceProvider> _shared = new();
@@ -26,32 +26,31 @@ internal sealed class ClientStreams(IServiceProvider carrier, ClientObservers ob
         services.AddSingleton(this).AddSingleton<IOutgoingGrainCallFilter>(client => new Filter(this, cluster, client));
     }
 
-    public object? GetService(Type serviceType) => throw OfOneCluster("streams that are not shared and other services belong");
+    /// <summary>The container of a client that is connected.</summary>
+    /// <exception cref="SiteUnavailableException">None is.</exception>
+    public IServiceProvider RequireConnected() => Connected().FirstOrDefault()
+        ?? throw new SiteUnavailableException("no cluster is connected yet, so its grain classes are not known. Retry.");
 
-    public object? GetKeyedService(Type serviceType, object? serviceKey) => GetRequiredKeyedService(serviceType, serviceKey);
-
-    public object GetRequiredKeyedService(Type serviceType, object? serviceKey)
+    /// <returns>Null if the application has no provider of that name.</returns>
+    /// <exception cref="NotSupportedException">The silos do not share it.</exception>
+    public object? FindProvider(Type serviceType, string name)
     {
-        if (serviceType.FullName != "Orleans.Streams.IStreamProvider" || serviceKey is not string name)
-            throw OfOneCluster($"{serviceType.Name} belongs");
-        if (!carrier.GetRequiredService<IServiceProviderIsKeyedService>().IsKeyedService(serviceType, name))
-            throw new NotSupportedException(
-                $"there is no stream provider '{name}': add it where the clusters' clients are configured. If the silos do not share it, "
-                + "take it from GetCluster(site) of IMultiClusterClient.");
+        if (!carrier.GetRequiredService<IServiceProviderIsKeyedService>().IsKeyedService(serviceType, name)) return null;
         if (!_shared.ContainsKey(name)) Learn();
         if (_shared.TryGetValue(name, out var client)) return client.GetRequiredKeyedService(serviceType, name);
-        throw _clusters.Values.Any(cluster => cluster.Client is not null)
-            ? OfOneCluster($"the silos do not share the stream provider '{name}' (section Sharing), or are older than 0.2. So it belongs")
+        throw Connected().Any()
+            ? new NotSupportedException(
+                $"the silos do not share the stream provider '{name}' (section Sharing), or are older than 0.2. So it belongs to one "
+                + "cluster's client: use GetCluster(site) of IMultiClusterClient.")
             : new SiteUnavailableException($"no cluster is connected yet, so it is not known whether '{name}' is shared. Retry.");
     }
 
-    private static NotSupportedException OfOneCluster(string what) =>
-        new($"{what} to one cluster's client: use GetCluster(site) of IMultiClusterClient.");
+    private IEnumerable<IServiceProvider> Connected() => _clusters.Values
+        .OrderBy(cluster => cluster.Site).Select(cluster => cluster.Client?.ServiceProvider).OfType<IServiceProvider>();
 
     private void Learn()
     {
-        var connected = _clusters.Values.OrderBy(cluster => cluster.Site).Select(cluster => cluster.Client).OfType<IClusterClient>();
-        foreach (var client in connected.Select(one => one.ServiceProvider))
+        foreach (var client in Connected())
             if (client.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(SharedStreamCalls.Stream, out var type))
                 foreach (var (key, name) in type.Properties)
                     if (key.StartsWith(SharedStreamCalls.ProviderProperty, StringComparison.Ordinal)) _shared.TryAdd(name, client);

@@ -25,13 +25,16 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
     private readonly TrafficMetrics _metrics = new();
     private readonly IHost _carrier;
     private readonly ClientObservers _observers;
+    private readonly ClientServices _services;
     private readonly CallRouter _router;
     private readonly GrainReferenceActivator _references;
     private readonly GrainInterfaceTypeResolver _interfaces;
     private readonly ConcurrentDictionary<(Type Interface, string Prefix), (GrainType Grain, GrainInterfaceType Interface)> _types = new();
     private int _disposed;
 
-    public MultiClusterClient(IOptions<MultiClusterClientOptions> options, TrafficState state, ILoggerFactory loggers, TimeProvider time)
+    public MultiClusterClient(
+        IOptions<MultiClusterClientOptions> options, TrafficState state, ILoggerFactory loggers, TimeProvider time,
+        IServiceProvider application)
     {
         var value = options.Value;
         HomeSite = value.HomeSite;
@@ -39,6 +42,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         OrleansMembers.Verify(typeof(ClientInternals));
         _carrier = BuildCarrier(value.Clusters.First(c => c.Site == value.HomeSite), loggers);
         _observers = new(_carrier.Services);
+        _services = new(this, application, _carrier.Services, _observers.Streams);
         _clusters =
             [.. value.Clusters.OrderBy(c => c.Site).Select((c, i) => new ClusterConnection(c, i, value, state, loggers, time, _observers))];
         _router = new CallRouter(value, state, _clusters, _metrics, time);
@@ -61,8 +65,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
 
     public TrafficSnapshot Traffic => _state.Snapshot;
 
-    /// <summary>Callers use this for streams.</summary>
-    IServiceProvider IClusterClient.ServiceProvider => _observers.Streams;
+    IServiceProvider IClusterClient.ServiceProvider => _services;
 
     public RouteExplanation Explain(GrainId grain, bool isWrite, RouteWish wish = default) => _router.Explain(grain, isWrite, wish);
 

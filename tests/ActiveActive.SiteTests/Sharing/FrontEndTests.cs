@@ -1,7 +1,10 @@
 using ActiveActive.Tests.Habits;
 using ActiveActive.Traffic;
 using Microsoft.Extensions.Options;
+using Orleans.BroadcastChannel;
 using Orleans.Configuration;
+using Orleans.Metadata;
+using Orleans.Serialization;
 using Orleans.Transactions;
 
 namespace ActiveActive.Tests.Sharing;
@@ -42,6 +45,35 @@ public sealed class FrontEndTests
         Assert.Equal(7, await generic.SwapAsync(8));
         await PayWithinAsync();
         Assert.Equal($"{new Pouch().Coins + 4}", await PayAsync());
+    }
+
+    [Fact]
+    public async Task ServiceProvider_OfTheClusterClient_HasTheServicesOfOrleansAndOfTheApplication()
+    {
+        await using var sites = await SharedSites.StartAsync();
+        await using var app = await StartAsync(sites, client => client.AddBroadcastChannel("radio")
+            .Configure<Sheet>(sheet => sheet.Count = 7).Services.AddKeyedSingleton("key", "value").AddSingleton(new Pebble(7)));
+        var client = app.Services.GetRequiredService<IClusterClient>();
+        var services = client.ServiceProvider;
+        var serializer = services.GetRequiredService<Serializer>();
+        var bulletin = client.GetGrain<IBulletin>("x");
+
+        var copy = serializer.Deserialize<IBulletin>(serializer.SerializeToArray(bulletin))!;
+
+        Assert.IsType<RoutingRuntime>(SiloInternals.RuntimeOfReference(copy));
+        Assert.Empty(await copy.SeatsAsync());
+        Assert.Same(client, services.GetRequiredService<IGrainFactory>());
+        Assert.Same(app.Services.GetRequiredService<ITransactionClient>(), services.GetRequiredService<ITransactionClient>());
+        Assert.Same(app.Lifetime, services.GetRequiredService<IHostApplicationLifetime>());
+        Assert.Equal("value", services.GetRequiredKeyedService<string>("key"));
+        Assert.Equal(
+            sites.A.Services.GetRequiredService<ILocalSiloDetails>().ClusterId,
+            services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId);
+        Assert.True(services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(bulletin.GetGrainId().Type, out _));
+        Assert.Equal(7, services.GetRequiredService<IOptions<Sheet>>().Value.Count);
+        Assert.Equal([new(7)], services.GetServices<Pebble>());
+        Assert.Null(services.GetService<BulletinReader>());
+        Assert.Throws<NotSupportedException>(() => client.GetBroadcastChannelProvider("radio"));
     }
 
     internal static async Task<WebApplication> StartAsync(ScriptedSites sites, Action<IClientBuilder>? configure = null)
