@@ -25,7 +25,14 @@ public interface ISiteLinkHandler
 /// <param name="From">The caller's site, proven by its certificate.</param>
 /// <param name="FromName">The caller's self-reported name within its site; not authenticated.</param>
 /// <param name="Payload">What it sent. Valid until the handler's task completes.</param>
-public readonly record struct SiteLinkRequest(SiteId From, string FromName, ReadOnlyMemory<byte> Payload);
+public readonly record struct SiteLinkRequest(SiteId From, string FromName, ReadOnlyMemory<byte> Payload)
+{
+    /// <summary>
+    /// Cancelled only if the caller cancels the call: not at its deadline or on disconnect, as the handler's token is. For work that should
+    /// finish even if nobody reads the answer. Never cancelled for a stream.
+    /// </summary>
+    public CancellationToken CancelledByCaller { get; init; }
+}
 
 /// <summary>Echoes the request; for measurements.</summary>
 internal sealed class EchoHandler : ISiteLinkHandler

@@ -49,11 +49,14 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         using var late = new CancellationTokenSource(deadline, _time);
         using var ended =
             CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken, _network.Standing, visit.Silo.Gone);
+        // Linked only while the call lasts, and after the other: a token runs its last callback first.
+        using var byCaller = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _lanes.Of(handler).Enter(request.Length, Math.Min(_options.MaxPayloadBytes, visit.Silo.Options.MaxPayloadBytes));
         try
         {
             // Each travels from now on, so that a delay does not limit the rate.
-            var call = new Call(visit.Silo, handler, request.ToArray(), _network.PassAsync(ended.Token).AsTask(), ended.Token);
+            var sent = new SiteLinkRequest(_from, _fromName, request.ToArray()) { CancelledByCaller = byCaller.Token };
+            var call = new Call(visit.Silo, handler, sent, _network.PassAsync(ended.Token).AsTask(), ended.Token);
             _calls.Writer.TryWrite(call);
             response.Write((await call.Answer.Task.WaitAsync(ended.Token).ConfigureAwait(false)).Span);
         }
@@ -95,7 +98,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
     {
         await foreach (var call in _calls.Reader.ReadAllAsync().ConfigureAwait(false))
         {
-            _lanes.Of(call.Handler).LeftQueue(call.Request.Length);
+            _lanes.Of(call.Handler).LeftQueue(call.Request.Payload.Length);
             try
             {
                 if (await call.Arrives.ConfigureAwait(false)) _ = HandleAsync(call);
@@ -119,8 +122,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
                     $"silo {call.To.Name} already handles {call.To.Options.MaxCallsHandled} calls (SiteLink:MaxCallsHandled there).");
 
             var response = new ArrayBufferWriter<byte>();
-            await call.To.HandleAsync(call.Handler, new SiteLinkRequest(_from, _fromName, call.Request), response, call.Ended)
-                .ConfigureAwait(false);
+            await call.To.HandleAsync(call.Handler, call.Request, response, call.Ended).ConfigureAwait(false);
             if (!await _network.PassAsync(call.Ended).ConfigureAwait(false)) throw Lost();
             if (Math.Min(_options.MaxPayloadBytes, call.To.Options.MaxPayloadBytes) is var most && response.WrittenCount > most)
                 throw new SiteLinkException(
@@ -139,7 +141,7 @@ internal sealed class VolatilePeer : ISiteLinkPeer
         }
     }
 
-    private sealed record Call(VolatileLink To, string Handler, byte[] Request, Task<bool> Arrives, CancellationToken Ended)
+    private sealed record Call(VolatileLink To, string Handler, SiteLinkRequest Request, Task<bool> Arrives, CancellationToken Ended)
     {
         public TaskCompletionSource<ReadOnlyMemory<byte>> Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -6,7 +6,7 @@ namespace ActiveActive.SiteLink;
 
 /// <summary>One call being handled, and then its answer being written. Pooled by its session.</summary>
 /// <remarks>Life: free → handling → answered (queued) → free. The lock on the object orders cancellation against reuse.</remarks>
-#pragma warning disable CA1001 // The token source has no timer and no wait handle: there is nothing to dispose.
+#pragma warning disable CA1001 // The token sources have no timer and no wait handle: there is nothing to dispose.
 internal sealed class IncomingCall : IOutgoingFrame
 #pragma warning restore CA1001
 {
@@ -15,6 +15,7 @@ internal sealed class IncomingCall : IOutgoingFrame
     private readonly ITimer _timer;
     private readonly Action _completed;
     private CancellationTokenSource _cancellation = new();
+    private CancellationTokenSource _byCaller = new();
     private ConfiguredValueTaskAwaitable.ConfiguredValueTaskAwaiter _awaiter;
     private HandlerRegistry.NamedHandler<ISiteLinkHandler>? _handler;
     private LinkMessage? _message;
@@ -54,8 +55,9 @@ internal sealed class IncomingCall : IOutgoingFrame
     }
 
     /// <summary>Runs the handler up to its first wait on this thread.</summary>
-    public void Run(in SiteLinkRequest request)
+    public void Run(SiteLinkRequest request)
     {
+        request = request with { CancelledByCaller = _byCaller.Token };
         try
         {
 #pragma warning disable CA2012 // Awaited by hand, once, so that a call costs no state machine.
@@ -72,8 +74,18 @@ internal sealed class IncomingCall : IOutgoingFrame
         else _awaiter.UnsafeOnCompleted(_completed);
     }
 
-    /// <summary>The caller has stopped waiting.</summary>
+    /// <summary>The caller has cancelled it.</summary>
     public void Cancel(ulong id)
+    {
+        lock (this)
+        {
+            if (_handling && Id == id) _byCaller.Cancel();
+            Abandon(id);
+        }
+    }
+
+    /// <summary>Nobody will read the answer.</summary>
+    public void Abandon(ulong id)
     {
         lock (this)
             if (_handling && Id == id) _cancellation.Cancel();
@@ -90,6 +102,8 @@ internal sealed class IncomingCall : IOutgoingFrame
         _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         lock (this)
         {
+            // Work that has outlived the call still has the caller's token, which the next call must not cancel.
+            if (_cancellation.IsCancellationRequested || !_byCaller.TryReset()) _byCaller = new CancellationTokenSource();
             if (!_cancellation.TryReset()) _cancellation = new CancellationTokenSource();
             _handler = null;
             _failure = null;

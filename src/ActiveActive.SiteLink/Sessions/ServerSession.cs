@@ -139,7 +139,7 @@ internal sealed partial class ServerSession
     {
         (ulong Id, IncomingCall Call)[] active;
         lock (_active) active = [.. _active.Select(pair => (pair.Key, pair.Value))];
-        foreach (var (id, call) in active) call.Cancel(id);
+        foreach (var (id, call) in active) call.Abandon(id);
         _queue.Close();
     }
 

@@ -34,6 +34,19 @@ public sealed class RelayedCallTests(SharedSites shared) : IClassFixture<SharedS
     }
 
     [Fact]
+    public async Task Call_OutlastsItsCallersTimeout_IsNotCancelledInTheGrain()
+    {
+        var drawer = _sites.B.Grains.GetGrain<IDrawer<int>>(_key);
+        await SwapAsync(7);
+
+        await Assert.ThrowsAsync<TimeoutException>(() => drawer.HoldBrieflyAsync(7, CancellationToken.None));
+
+        // A second timeout ends after that of the owner's site for the first call.
+        await Assert.ThrowsAsync<TimeoutException>(drawer.JamAsync);
+        Assert.Equal(7, await drawer.PeekAsync());
+    }
+
+    [Fact]
     public async Task Call_CancelledByAClient_IsCancelledInTheGrain()
     {
         var silo = _sites.B.Services.GetRequiredService<ILocalSiloDetails>();
@@ -71,9 +84,13 @@ public interface IDrawer<T> : IGrainWithStringKey
     [Alias("Jam"), ResponseTimeout("00:00:00.050")]
     Task JamAsync();
 
-    /// <summary>Has the value until the call is cancelled. A timeout would cancel it, too.</summary>
+    /// <summary>Has the value until the call is cancelled.</summary>
     [Alias("Hold"), ResponseTimeout("01:00:00")]
     Task HoldAsync(T value, CancellationToken cancellationToken);
+
+    /// <summary>The same, for a caller that does not wait.</summary>
+    [Alias("HoldBriefly"), ResponseTimeout("00:00:01")]
+    Task HoldBrieflyAsync(T value, CancellationToken cancellationToken);
 
     [Alias("Peek"), AlwaysInterleave]
     Task<T?> PeekAsync();
@@ -87,6 +104,8 @@ public sealed class Drawer<T> : Grain, IDrawer<T>
     public Task JamAsync() => new TaskCompletionSource().Task;
 
     public Task<T?> PeekAsync() => Task.FromResult(_value);
+
+    public Task HoldBrieflyAsync(T value, CancellationToken cancellationToken) => HoldAsync(value, cancellationToken);
 
     public async Task HoldAsync(T value, CancellationToken cancellationToken)
     {

@@ -21,6 +21,8 @@ internal sealed class ScriptedHandler : ISiteLinkHandler
 
     public TaskCompletionSource Release { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public CancellationToken CancelledByCaller { get; private set; }
+
     public SiteId LastFrom { get; private set; }
 
     public string LastName { get; private set; } = "";
@@ -37,6 +39,7 @@ internal sealed class ScriptedHandler : ISiteLinkHandler
     {
         lock (_seen) _seen.Add(request.Payload.ToArray());
         (LastFrom, LastName) = (request.From, request.FromName);
+        CancelledByCaller = request.CancelledByCaller;
         Entered.TrySetResult();
         if (Failure is not null) throw Failure;
         if (Blocks)

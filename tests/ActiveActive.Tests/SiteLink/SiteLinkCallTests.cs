@@ -143,6 +143,7 @@ public sealed class SiteLinkCallTests
         var failure = await Assert.ThrowsAsync<SiteLinkException>(() => call.WaitAsync(Limit));
         Assert.Equal((SiteLinkError.DeadlineExceeded, CallOutcome.Unknown), (failure.Error, failure.Outcome));
         await handler.Cancelled.Task.WaitAsync(Limit);
+        Assert.False(handler.CancelledByCaller.IsCancellationRequested);
     }
 
     [Fact]
@@ -158,6 +159,7 @@ public sealed class SiteLinkCallTests
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(Limit));
         await handler.Cancelled.Task.WaitAsync(Limit);
+        Assert.True(handler.CancelledByCaller.IsCancellationRequested);
         Assert.Equal(1, (await pair.Peer.CallAsync("sitelink.echo", new byte[1], Deadline)).Length);
     }
 

@@ -44,6 +44,8 @@ internal sealed partial class StrongCallHandler(
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
         response.Write(await AnswerAsync(request, cancellationToken));
 
+    /// <param name="request">The call. As in Orleans, only its caller cancels the grain's token.</param>
+    /// <param name="cancellationToken">Ends the wait for a call that has a token, which may be a long poll.</param>
     public async Task<byte[]> AnswerAsync(SiteLinkRequest request, CancellationToken cancellationToken)
     {
         ForwardedCall? call;
@@ -71,11 +73,14 @@ internal sealed partial class StrongCallHandler(
         if (call.Kind != CallTarget.Observer) RequestContext.Set(StrongGroups.NotForwarded, call.Target);
         for (var i = 0; i < invokable.GetArgumentCount(); i++)
             if (invokable.GetArgument(i) is CancellationToken)
-                invokable.SetArgument(i, isOneWay ? CancellationToken.None : cancellationToken);
+                invokable.SetArgument(i, isOneWay ? CancellationToken.None : request.CancelledByCaller);
         Observers.TranslateArguments(invokable, request.From, call.Target);
         var sender = call.Kind == CallTarget.Unstated ? FilteredCalls.Around(Unfiltered, services) : Unfiltered;
-        return Encode(FindMismatch(call, request.From) is { } refusal
-            ? StrongRefusals.ResponseTo(invokable, refusal) : await AnswerAsync(sender, target, invokable));
+        if (FindMismatch(call, request.From) is { } refusal) return Encode(StrongRefusals.ResponseTo(invokable, refusal));
+
+        using var passing = Runtime.Stop.Pass();
+        var patience = invokable.IsCancellable && !isOneWay ? cancellationToken : CancellationToken.None;
+        return Encode(await AnswerAsync(sender, target, invokable).WaitAsync(patience));
     }
 
     /// <summary>This silo would drop the members of arguments that its version does not know, so the bytes go on as they are.</summary>
@@ -88,7 +93,7 @@ internal sealed partial class StrongCallHandler(
         if (request.FromName is not "" && Array.FindAll(Classes.InSite, silo => Classes.Runs(silo, call)) is [_, ..] able)
             return await services.GetRequiredService<SiloServices<IDeploymentService>>()
                 .At(able[call.Grain.GetUniformHashCode() % able.Length].Name)
-                .CallAsync(request.From, request.Payload.ToArray(), cancellationToken);
+                .CallAsync(request.From, request.Payload.ToArray(), request.CancelledByCaller).WaitAsync(cancellationToken);
         var missing = services.GetRequiredService<MissingClasses>();
         await missing.AskAsync(call);
         var refusal = Runtime.Engine.Locator.Redirect(Runtime.GroupOf(call.Grain)) is NotOwnerException owner
@@ -127,7 +132,6 @@ internal sealed partial class StrongCallHandler(
 
     private async Task<Response> AnswerAsync(IGrainReferenceRuntime sender, GrainReference target, IInvokable invokable)
     {
-        using var passing = Runtime.Stop.Pass();
         try
         {
             var options = invokable is RequestBase made ? made.Options : InvokeMethodOptions.None;

@@ -14,7 +14,7 @@ internal interface IDeploymentService : IGrainService
     Task<NotOwnerException?> MoveAsync(Addressee call);
 
     /// <summary>
-    /// Takes another site's call as it has come, from a silo that could not read all of it. The link's deadline cancels it.
+    /// Takes another site's call as it has come, from a silo that could not read all of it. The link's deadline ends the wait.
     /// </summary>
     [Alias("Call"), ResponseTimeout("01:00:00")]
     Task<byte[]> CallAsync(SiteId from, [Immutable] byte[] payload, CancellationToken cancellationToken);
@@ -35,8 +35,10 @@ internal sealed class DeploymentService(GrainId id, Silo silo, ILoggerFactory lo
         Task.Run(() => services.GetRequiredService<MissingClasses>().MoveAsync(call));
 
     public Task<byte[]> CallAsync(SiteId from, byte[] payload, CancellationToken cancellationToken) =>
-        Task.Run(() =>
-            services.GetRequiredService<StrongCallHandler>().AnswerAsync(new(from, "", payload), cancellationToken), cancellationToken);
+        Task.Run(
+            () => services.GetRequiredService<StrongCallHandler>()
+                .AnswerAsync(new(from, "", payload) { CancelledByCaller = cancellationToken }, cancellationToken),
+            cancellationToken);
 
     public Task<int> CountCallsAsync(SiloAddress stopping, bool forgets) => Task.Run(() =>
     {
