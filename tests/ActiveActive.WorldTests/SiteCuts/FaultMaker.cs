@@ -10,6 +10,10 @@ internal sealed class FaultMaker(NetworkSites sites, SiteClients clients, Arbite
     /// <summary>Renewals after which the session of any silo that had lost its lease would have been ended.</summary>
     private static readonly long LongEnough = (long)(NetworkSites.Timings.ChallengerSpan / NetworkSites.Timings.RenewEvery) + 2;
 
+    /// <summary>The same for a silo whose site still answers, so that it is first waited for (S34).</summary>
+    private static readonly long PastAStall = LongEnough
+        + (long)((NetworkSites.Timings.StallTolerance + NetworkSites.Timings.SiteGrace) / NetworkSites.Timings.RenewEvery);
+
     public async Task<SufferedFault> MakeAsync(SiteFault fault)
     {
         var before = await HomeAsync();
@@ -28,8 +32,8 @@ internal sealed class FaultMaker(NetworkSites sites, SiteClients clients, Arbite
             SiteFaultKind.SitesApart =>
                 (await sites.OwnershipAsync()) is var now && now.Unlike(IsAlone) is { } both ? both : now.Behind(before, LongEnough),
             SiteFaultKind.SiteUnheard => (await sites.OwnershipAsync()).Unlike(IsAlone),
-            SiteFaultKind.SiteIsolated or SiteFaultKind.ArbiterOutOfReach =>
-                (await sites.OwnershipAsync()).Unlike(g => g.Holder?.Site.Value == other),
+            SiteFaultKind.SiteIsolated => (await sites.OwnershipAsync()).Unlike(g => g.Holder?.Site.Value == other),
+            SiteFaultKind.ArbiterOutOfReach => (await sites.OwnershipAsync()).WithSessionsOf(other).Behind(before, PastAStall),
             SiteFaultKind.SilosLost =>
                 (await sites.OwnershipAsync()).Unlike(g => g.Holder is { } holder && holder != paused && holder != killed)
                 ?? await sites.NotEvictedAsync(site, paused.Silo),

@@ -35,6 +35,10 @@ internal sealed record OwnershipNow(IReadOnlyDictionary<int, GroupRecord> Groups
         Groups.Values.Select(g => g.Holder).OfType<SiloIncarnation>().Where(h => h.Site.Value == site).CountBy(h => h)
         .MaxBy(h => h.Value).Key;
 
+    /// <summary>Without the sessions of the other site's silos, whose names begin with their site's.</summary>
+    public OwnershipNow WithSessionsOf(string site) =>
+        this with { Sessions = Sessions.Where(session => session.Key.StartsWith($"{site}-", StringComparison.Ordinal)).ToDictionary() };
+
     /// <summary>Describes the first group that does not match; null if all do.</summary>
     public string? Unlike(Func<GroupRecord, bool> condition) =>
         Groups.FirstOrDefault(g => !condition(g.Value)) is { Value: { } record } other ? $"group {other.Key} is {record}" : null;

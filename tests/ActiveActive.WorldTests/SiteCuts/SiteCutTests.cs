@@ -6,7 +6,7 @@ using ActiveActive.WorldTests.Harness;
 namespace ActiveActive.WorldTests.SiteCuts;
 
 /// <summary>
-/// S1 to S4, S7 with real silos, stores and etcd in two sites and a witness, under cuts, paused and killed silos, a lost arbiter member
+/// S1 to S4, S6, S7 with real silos, stores and etcd in two sites and a witness, under cuts, paused and killed silos, a lost arbiter member
 /// and a restarted store. The tests share one run, and each checks its record against one guarantee.
 /// </summary>
 [Collection(AloneTests.Name)]
@@ -47,7 +47,7 @@ public sealed class SiteCutTests(SiteCutRun run) : IClassFixture<SiteCutRun>
     }
 
     [Fact]
-    public void Owners_WhoReachTheArbiter_AreNotReplaced()
+    public void Owners_WhoCanRenewTheirLease_AreNotReplaced()
     {
         Require();
         None([.. run.Faults.Where(f => f.Fault.KeepsOwners).SelectMany(

@@ -10,8 +10,11 @@ public sealed record SiteFault(SiteFaultKind Kind, string Site)
     /// </summary>
     public bool PartsSites => Kind is SiteFaultKind.SitesApart or SiteFaultKind.SiteUnheard or SiteFaultKind.SiteIsolated;
 
-    /// <summary>Whether every silo still reaches a majority of the arbiter and its own store: then nobody may lose a group (S7).</summary>
-    public bool KeepsOwners => Kind is SiteFaultKind.SitesApart or SiteFaultKind.SiteUnheard or SiteFaultKind.ArbiterMemberLost;
+    /// <summary>
+    /// Whether every silo can still renew its lease, at the arbiter (S7) or in both stores (S6): then nobody may lose a group.
+    /// </summary>
+    public bool KeepsOwners =>
+        Kind is SiteFaultKind.SitesApart or SiteFaultKind.SiteUnheard or SiteFaultKind.ArbiterMemberLost or SiteFaultKind.ArbiterOutOfReach;
 
     /// <summary>
     /// A schedule with every kind of fault once, and one-way loss in each direction, in random order and at random sites.
