@@ -1,7 +1,8 @@
 // Faults of a local world. What begins one stands behind a switch, which is off whenever the page is loaded.
 const areFaultsArmed = () => $('faults-switch').checked;
+// The history names links before the sites are known.
 const targetName = target => target.startsWith('site:') ? siteName(target.slice(5))
-  : !target.startsWith('link:') ? target : siteIds().length > 2 ? `the link ${target.slice(5)}` : 'the site link';
+  : !target.startsWith('link:') ? target : state.traffic?.sites.length === 2 ? 'the site link' : `the link ${target.slice(5)}`;
 const FAULTS = {
   pause: { verb: 'Pause', does: 'The process is halted and answers nobody.' },
   stall: { verb: 'Stall', does: 'Its connections to the other silos stay open and carry nothing. Its cluster will declare it dead.' },

@@ -73,6 +73,17 @@ pageTest('History_OfManyChanges_IsPagedFilteredAndLinked', async page => {
   await rows.first().waitFor();
 }, signedOut);
 
+pageTest('History_WithACutBeforeTheSitesAreKnown_IsShown', async page => {
+  await admin('POST', 'sites/a/undrain');
+  await page.route(`${address}admin/traffic`, route => route.abort());
+  await pretend(page, 'admin/audit/history*',
+    ({ items }) => Object.assign(items[0], { action: 'fault.start', target: 'link:a-b', new: { kind: 'cut' } }));
+
+  await page.goto(`${address}?view=changes`);
+
+  await shows(card(page, 'History of changes'), /cut of the link a-b/);
+});
+
 pageTest('Buttons_BeyondTheRole_AreOffAndSayWhy', async page => {
   await pretend(page, 'session', session => Object.assign(session, { name: 'key:lena', role: 'look' }));
 
