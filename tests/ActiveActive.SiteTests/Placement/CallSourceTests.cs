@@ -16,6 +16,7 @@ public sealed class CallSourceTests(CallSourceTests.Fixture fixture) : IClassFix
 {
     private const string SystemTarget = "a system target";
 
+    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(100);
     private static readonly ConcurrentQueue<(GrainId Target, string Method, GrainId? Source)> Seen = [];
 
     private readonly Topic _topic = new();
@@ -77,12 +78,13 @@ public sealed class CallSourceTests(CallSourceTests.Fixture fixture) : IClassFix
     [InlineData(false)]
     public async Task Tick_OfAReminder_ComesFromASystemTarget(bool isPlain)
     {
-        var grains = fixture.SiloOf(isPlain).GetRequiredService<IGrainFactory>();
+        var reminded = fixture.SiloOf(isPlain).GetRequiredService<IGrainFactory>().Script<RemindedPlain>(Key);
 
-        await grains.Script<RemindedPlain>(Key)
-            .DoAsync(g => g.RegisterOrUpdateReminder("n", TimeSpan.FromMilliseconds(50), TimeSpan.FromDays(1)));
+        // It repeats, since Orleans skips a first tick that is due before its timer has started.
+        await reminded.DoAsync(g => g.RegisterOrUpdateReminder("n", TimeSpan.Zero, Often));
 
         await Reminded.RingAsync(Key, "n");
+        await reminded.DoAsync(g => g.CancelAsync("n"));
         Assert.Equal([SystemTarget], SourcesOf(IdOf<RemindedPlain>(), nameof(IRemindable.ReceiveReminder)));
     }
 
@@ -214,6 +216,7 @@ public sealed class CallSourceTests(CallSourceTests.Fixture fixture) : IClassFix
         internal static void Configure(ISiloBuilder silo) => silo
             .UseTransactions().UseInMemoryReminderService().AddMemoryGrainStorage(Paged.Provider)
             .AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").AddBroadcastChannel("radio")
+            .Configure<ReminderOptions>(o => o.MinimumReminderPeriod = Often)
             .AddIncomingGrainCallFilter(call =>
             {
                 Seen.Enqueue((call.TargetId, call.MethodName, call.SourceId));
