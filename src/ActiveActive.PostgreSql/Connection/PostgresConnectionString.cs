@@ -62,12 +62,19 @@ internal static partial class PostgresConnectionString
         var read = new NpgsqlConnectionStringBuilder();
         foreach (var keyword in (string[])["Username", "Password", "Host", "Database"])
             if (url.Groups[keyword].Value is { Length: > 0 } value) read[keyword] = Uri.UnescapeDataString(value);
+        var trustsSystem = false;
         foreach (var option in url.Groups["options"].Value.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             if (Array.ConvertAll(option.Split('=', 2), Uri.UnescapeDataString) is not [var name, var value]) throw new FormatException();
-            read[Keywords.GetValueOrDefault(name, name)] = name == "sslmode" ? value.Replace("-", "", StringComparison.Ordinal) : value;
+            // A store is always the server that takes writes.
+            if (name == "target_session_attrs" && value is "any" or "primary" or "read-write") continue;
+            if ((name, value) is ("sslrootcert", "system")) trustsSystem = true;
+            else
+                read[Keywords.GetValueOrDefault(name, name)] = name == "sslmode" ? value.Replace("-", "", StringComparison.Ordinal) : value;
         }
 
+        // As in libpq: anybody can get a certificate from the system's authorities, so only the name proves the server.
+        if (trustsSystem) read.SslMode = SslMode.VerifyFull;
         return read;
     }
 

@@ -30,6 +30,10 @@ internal static class PostgresFailures
         && (error.InnerException as StoreRejectionException)?.Code
             is "AA001" or "0A000" or "25006" or "26000" or "3F000" or ['4', '2', ..] or PostgresErrorCodes.InternalError;
 
+    /// <summary>Whether it is about the values: bad data, a constraint, a limit, or what a user's function has raised.</summary>
+    public static bool IsOfARow(Exception error) => error.InnerException is StoreRejectionException { Code: { Length: 5 } code }
+        && code[..2] is "22" or "23" or "2F" or "38" or "39" or "54" or "P0";
+
     /// <summary>Whether the server had no room for a write, or could not reach its disk.</summary>
     public static bool IsOfTheDisk(Exception error) =>
         error.InnerException is StoreRejectionException { Code: PostgresErrorCodes.DiskFull or PostgresErrorCodes.IoError };

@@ -37,6 +37,7 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
     private readonly SemaphoreSlim _reads = new(poolSize / Shares);
     private readonly SemaphoreSlim _writes = new(poolSize / Shares);
     private readonly long _made = Stopwatch.GetTimestamp();
+    private readonly Lock _clearing = new();
     private int _running;
 
     /// <summary>Whether calls that were given up have all connections. Behind a silent network they may keep them for long.</summary>
@@ -63,7 +64,7 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
             if (error is StoreException or NpgsqlException and not PostgresException
                 or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction or ['5', '7', 'P', ..] or ['0', '8', ..] }
                 && running is not null)
-                pool.Clear();
+                ClosePooled();
             throw error as StoreException ?? PostgresFailures.Of(
                 running is not null && error is OperationCanceledException ? new TimeoutException($"no answer within {timeout:c}") : error,
                 statement.Writes && running is not null);
@@ -76,6 +77,12 @@ internal sealed class PostgresLink(NpgsqlDataSource pool, PostgresSchema schema,
 
     /// <summary>Calls in flight go on.</summary>
     public ValueTask DisposeAsync() => pool.DisposeAsync();
+
+    /// <summary>Npgsql returns at once while another thread is clearing, and the caller's next attempt could get a dead session.</summary>
+    private void ClosePooled()
+    {
+        lock (_clearing) pool.Clear();
+    }
 
     private async Task<List<T>> HoldAsync<T>(NpgsqlConnection connection, Statement<T> statement, TimeSpan timeout)
     {

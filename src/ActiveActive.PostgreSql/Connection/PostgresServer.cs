@@ -6,7 +6,7 @@ namespace ActiveActive.PostgreSql;
 /// <summary>A server that has the schema, as it was found.</summary>
 /// <param name="Settings">How it is set up.</param>
 /// <param name="Run">Changes with every restart.</param>
-/// <param name="History">Changes with a promotion or a restore; the run if the server hides it.</param>
+/// <param name="History">Changes with a promotion or a restore, and with every restart if the server hides its timeline.</param>
 /// <param name="IsDirect">Whether no pooler is in between, so that a session may keep prepared statements.</param>
 internal sealed record PostgresServer(PostgresSettings Settings, string Run, string History, bool IsDirect)
 {
@@ -17,8 +17,10 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
 
     public bool IsOnlyRead { get; private init; }
 
+    public bool HidesTimeline => History.Length > TimelineDigits && History[^TimelineDigits] == 'r';
+
     /// <summary>How the history of an earlier run begins, if this one has all that it flushed.</summary>
-    public string Continues => !Settings.FailsOverWhole ? History : History == Run ? "" : History[..^TimelineDigits];
+    public string Continues => Settings.FailsOverWhole && !IsOnlyRead ? History[..^TimelineDigits] : History;
 
     /// <summary>Judges a server's settings, makes or migrates the schema, and names the run.</summary>
     /// <returns>The server, or why it must not be used.</returns>
@@ -51,7 +53,7 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
                 return (null, $"schema {schema.Name} has version {version}, and this program knows {PostgresSchema.Version}: update it.");
             var server = await AskAsync(
                 options.OnlyReads ? $"SELECT {RunOfReaders}, '', pg_backend_pid()"
-                    : "SELECT run, coalesce(history, run), pg_backend_pid() FROM aa.identify()",
+                    : "SELECT run, history, pg_backend_pid() FROM aa.identify()",
                 row => new PostgresServer(settings, row.GetString(0), row.GetString(1), row.GetInt32(2) == connection.ProcessID))
                 .ConfigureAwait(false);
             if (options.OnlyReads) return (server! with { IsOnlyRead = true }, null);

@@ -194,7 +194,7 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
             else if (await admission(server, calls, deadline.Token).ConfigureAwait(false) is { } refusal) throw Refused(refusal);
             (_found, _settings) = (new(link, server, round), server.Settings);
             LogAdmitted(logger, Name, server.Settings.Major, Schema.Name, server.Run, server.History, server.Settings.DurabilityName);
-            if (server.History == server.Run && !server.Settings.FailsOverWhole) LogHidesHistory(logger, Name);
+            if (server.HidesTimeline && !server.Settings.FailsOverWhole) LogHidesHistory(logger, Name);
         }
         catch (Exception error) when (error is not (ActiveActiveException { Outcome: CallOutcome.NotApplied } or OutOfMemoryException))
         {

@@ -101,10 +101,9 @@ internal sealed class PostgresView(PostgresStore store, ViewDefinition view) : I
         {
             await WriteAsync(Replace, round, rows, cancellationToken).ConfigureAwait(false);
         }
-        catch (StoreException error) when (error.InnerException
-            is StoreRejectionException { Code: ['2', '2' or '3', ..] or ['5', '4', ..] })
+        catch (StoreException error) when (PostgresFailures.IsOfARow(error))
         {
-            throw new FormatException($"an index or a constraint of {view.Name}_rows rejects it: {error.InnerException.Message}", error);
+            throw new FormatException($"an index or a constraint of {view.Name}_rows rejects it: {error.InnerException!.Message}", error);
         }
 
         T[] Each<T>(Func<ViewRow, T> column) => [.. rows.Select(column)];

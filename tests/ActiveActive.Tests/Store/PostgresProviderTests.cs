@@ -27,7 +27,16 @@ public sealed class PostgresProviderTests
             (read.Username, read.Password, read.Database, read.MaxPoolSize, read.TargetSessionAttributes));
     }
 
+    [Fact]
+    public void Url_WithLibpqsOptionsForManagedServers_IsUnderstood()
+    {
+        var read = PostgresConnectionString.Parse("postgres://u@db/d?target_session_attrs=read-write&sslrootcert=system");
+
+        Assert.Equal((SslMode.VerifyFull, null, null), (read.SslMode, read.RootCertificate, read.TargetSessionAttributes));
+    }
+
     [Theory]
+    [InlineData("postgres://u:secret@db/d?target_session_attrs=standby")]
     [InlineData("host=db user=u password=secret")]
     [InlineData("Host=db;Database=d,password=secret")]
     [InlineData("Host=db;Password=a;secret=1")]
@@ -55,6 +64,7 @@ public sealed class PostgresProviderTests
     [Theory]
     [InlineData(1, "846054d70fbe57dec4177238532253c5818d6ab60d46a3ec3a43e442a437245c")]
     [InlineData(2, "a0e5b47f183d189447ef29eb6790817d41e8a9844f0a7b3c1eaaf7d1a712945a")]
+    [InlineData(3, "9854afdc7cbf52e7d9f8337b12db12d2eeb9dbda343bc7af316a2f4f5dac0872")]
     public void Schema_OfEachVersion_IsAsItWasCaptured(int version, string digest) => Assert.Equal(
         digest, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(new PostgresSchema("shop").ScriptOf(version)))));
 

@@ -57,9 +57,10 @@ public sealed class PostgresLostWritesTests() : StoreServerTests(new PostgresPro
         Assert.Empty((await silo.WriteAsync()).Intersect(before));
     }
 
-    [Fact]
-    public async Task Dump_RestoredIntoTheRunningServer_IsAnotherIncarnation()
+    [Theory, InlineData(null), InlineData("pg_current_wal_lsn"), InlineData("pg_control_system")]
+    public async Task Dump_RestoredIntoTheRunningServer_IsAnotherIncarnation(string? denied)
     {
+        if (denied is not null) await Postgres.ExecuteAsync($"REVOKE EXECUTE ON FUNCTION {denied} FROM PUBLIC");
         await using var silo = await ConnectAsync(StoreDurability.PowerLoss);
         var before = await silo.WriteAsync();
 

@@ -9,13 +9,14 @@ public sealed class PostgresViewTests(SharedPostgres postgres) : ViewConformance
 {
     private readonly string _databases = $"d{Guid.NewGuid():n}";
 
-    [Fact]
-    public async Task Index_ThatRejectsARow_FailsNoWriteAndHoldsBackOnlyThatRow()
+    [Theory, InlineData("RETURN 1 / (seed - 3)"), InlineData("IF seed = 3 THEN RAISE 'division by zero'; END IF; RETURN seed")]
+    public async Task Index_ThatRejectsARow_FailsNoWriteAndHoldsBackOnlyThatRow(string body)
     {
         await using var sites = await StartAsync();
         var parcels = new Parcels<ReplicatedParcel>();
         await parcels.AssertCurrentAsync(sites.A);
-        await SqlAsync("a", "CREATE INDEX picky ON aa_shop.replicated_rows ((1 / ((state -> 'seed')::integer - 3)))");
+        await SqlAsync("a", $"CREATE FUNCTION aa_shop.pick(seed int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN {body}; END $$");
+        await SqlAsync("a", "CREATE INDEX picky ON aa_shop.replicated_rows (aa_shop.pick((state -> 'seed')::integer))");
 
         await parcels.PutAsync(sites.A, 3, 3);
         await Task.WhenAll(Enumerable.Range(4, 8).Select(key => parcels.PutAsync(sites.A, key, key)));
