@@ -159,7 +159,7 @@ services:
       ETCD_PEER_KEY_FILE: /secrets/etcd.pem
       ETCD_PEER_TRUSTED_CA_FILE: /secrets/arbiter.pem
       ETCD_PEER_CLIENT_CERT_AUTH: "true"
-      # Members connect through NAT, so their addresses do not match their certificates.
+      # Members connect through NAT, so their addresses do not match their certificates. etcd 3.7 no longer has this setting.
       ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION: "true"
       ETCDCTL_ENDPOINTS: https://localhost:2379
       ETCDCTL_CACERT: /secrets/arbiter.pem

@@ -29,6 +29,7 @@ internal sealed class SiteCheckup(
             .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>()
             .AddSingleton<IConcernSource, SharingConcerns>().AddSingleton<IConcernSource, ExportConcerns>()
             .AddSingleton<IConcernSource, HomeSiteConcerns>();
+        EtcdConcerns.AddTo(silo.Services);
         silo.AddGrainService<CheckupService>();
     }
 

@@ -97,6 +97,17 @@ public sealed class EtcdArbiter : IArbiter, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _members.Dispose();
 
+    /// <summary>The releases of the members that answer, and let this user ask.</summary>
+    internal async Task<string[]> ReadVersionsAsync(CancellationToken cancellationToken)
+    {
+        var answers = await _members.AskEachAsync("/v3/maintenance/status", Volatile.Read(ref _token), Judge, cancellationToken);
+        return [.. answers.Where(answer => answer.Verdict == ArbiterVerdict.Answered).Select(answer =>
+        {
+            using var status = JsonDocument.Parse(answer.Body);
+            return status.RootElement.TryGetProperty("version", out var version) ? $"{version}" : "";
+        })];
+    }
+
     private async Task<(ArbiterRead Written, long Count)> ListAsync(
         string prefix, ArbiterRevision after, CancellationToken cancellationToken)
     {

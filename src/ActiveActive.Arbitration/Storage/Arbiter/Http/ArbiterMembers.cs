@@ -62,6 +62,15 @@ internal sealed class ArbiterMembers : IDisposable
         return exchange;
     }
 
+    /// <summary>Asks every member the same about itself.</summary>
+    public async Task<ArbiterExchange[]> AskEachAsync(
+        string path, string? authorization, Func<int, ReadOnlyMemory<byte>, ArbiterVerdict> judge, CancellationToken cancellationToken)
+    {
+        var answers = await Task.WhenAll(Enumerable.Range(0, _options.Endpoints.Count).Select(member => AttemptAsync(
+            member, path, "{}"u8.ToArray(), isRepeatable: true, authorization, judge, _options.RequestTimeout, cancellationToken)));
+        return [.. answers.Select(answer => answer.Exchange)];
+    }
+
     /// <summary>
     /// Asks the next member <em>in addition to</em> a silent one, and takes the first answer. The silent one may be a busy leader with the
     /// request already in its log: no other can answer sooner, and restarting it would add load and never get an answer.
