@@ -222,6 +222,7 @@ tests:
     input_series:
       - { series: 'activeactive_strong_differing{site="a",instance="a-1"}', values: '0 0 3x5' }
       - { series: 'activeactive_strong_repaired_total{site="a",instance="a-1"}', values: '0 0 3x5' }
+      - { series: 'activeactive_strong_kept_total{site="a",instance="a-1"}', values: '0 0 1x5' }
     alert_rule_test:
       - { eval_time: 1m, alertname: StrongCopiesDiffer, exp_alerts: [] }
       - eval_time: 4m
@@ -241,3 +242,12 @@ tests:
               runbook: docs/reference/alerts.md#strongstaterepaired
               summary: 'Site a has repaired strong state that a store had lost or damaged'
               description: Find out who changes that store, and run 'client repair' for the rest.
+      - { eval_time: 1m, alertname: StrongStateKept, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: StrongStateKept
+        exp_alerts:
+          - exp_labels: { site: a, severity: critical }
+            exp_annotations:
+              runbook: docs/reference/alerts.md#strongstatekept
+              summary: 'Site a has two copies of a state that was written as new'
+              description: The silo's log names both. Merge them, and clear the older one.

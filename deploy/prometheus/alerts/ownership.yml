@@ -56,6 +56,15 @@ groups:
           summary: 'Site {{ $labels.site }} has repaired strong state that a store had lost or damaged{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
           description: Find out who changes that store, and run 'client repair' for the rest.
 
+      - alert: StrongStateKept
+        expr: sum by (site) (increase(activeactive_strong_kept_total[15m])) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/reference/alerts.md#strongstatekept
+          summary: 'Site {{ $labels.site }} has two copies of a state that was written as new{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
+          description: The silo's log names both. Merge them, and clear the older one.
+
       - alert: TransactionsUnfinished
         expr: sum by (site) (activeactive_strong_transactions_unfinished) > 0
         for: 5m

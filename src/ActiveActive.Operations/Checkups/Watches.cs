@@ -188,6 +188,11 @@ internal static class Watches
         {
             Instrument = "activeactive.strong.repaired",
         },
+        new EventWatch("StrongStateKept", (n, _) => $"has kept the older copy of {Count(n, "state")} that a grain wrote as new",
+            "its log names them: merge each with the state that ends in '#kept', and clear that. Find out who changes the store")
+        {
+            Instrument = "activeactive.strong.kept", Lasts = true,
+        },
         new EventWatch("WorkDropped", (n, _) => $"may have lost {Count(n, "piece")} of work that no caller waited for",
             "its log names the grains and streams, and says why")
         {

@@ -61,6 +61,7 @@ public sealed class AlertTests
         ["TrafficNearlyFull"] = "as above",
         ["StrongCopiesDiffer"] = "no fault of a world changes single records of a store",
         ["StrongStateRepaired"] = "as above",
+        ["StrongStateKept"] = "as above",
         ["SiteLinkNearlyFull"] = "loopback is never too narrow, and a link that is cut is given up before its queue is full",
         ["SiteLinkCertificateEnds"] = "a new world has new certificates, and they are good for a year",
         ["CertificateEnds"] = "a local world is all on loopback, and has no section Tls",

@@ -23,6 +23,9 @@ internal sealed partial class GroupHandOvers(
     private static readonly DeactivationReason Moving = new(
         DeactivationReasonCode.RuntimeRequested, "its strong state is being handed over to another silo");
 
+    private static readonly DeactivationReason Misread = new(
+        DeactivationReasonCode.RuntimeRequested, "a state of its group that was served as new has been found in another store");
+
     /// <summary>A group has one departure at a time.</summary>
     private readonly SemaphoreSlim[] _turns = [.. groups.Select(_ => new SemaphoreSlim(1))];
     private int _underWay;
@@ -64,6 +67,10 @@ internal sealed partial class GroupHandOvers(
             LogEpochRenewed(logger, group);
     }
 
+    /// <summary>Deactivates all grains of a group, and holds it anew, so that every state is loaded again. Never throws.</summary>
+    public Task RestartAsync(GroupId group) =>
+        TryMoveAsync(group, [new(engine.Site) { IsThisSilo = true, EndsAllGrains = true }], Misread, engine.Options.DeactivationTimeout);
+
     /// <summary>Under the engine's lock: begins to deactivate this silo's grains of a group that their holder has recalled.</summary>
     public void OnFollowed(GroupSublease sublease)
     {
@@ -101,6 +108,7 @@ internal sealed partial class GroupHandOvers(
 
     private bool KeepsGuests(GroupId group, Destination to)
     {
+        if (to.EndsAllGrains) return false;
         lock (engine.Gate)
             return to.IsThisSilo
                 || (to.Site == engine.Site && engine.Machine.SiteHasSubleases(engine.Now) && TargetOf(group, to) is not null);
@@ -240,4 +248,7 @@ internal sealed partial class GroupHandOvers(
 internal sealed record Destination(SiteId Site, Predicate<string>? Among = null)
 {
     public bool IsThisSilo { get; init; }
+
+    /// <summary>Whether grains that could stay active deactivate too.</summary>
+    public bool EndsAllGrains { get; init; }
 }

@@ -231,6 +231,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
             SuperviseAsync("the clock", TickAsync), SuperviseAsync("the arbiter watch", ObserveAsync),
             SuperviseAsync("the other sites' classes", () => _services.GetRequiredService<PeerClasses>().RunAsync(_stopping.Token)),
             SuperviseAsync("the gossip of owners", () => _services.GetRequiredService<OwnerGossip>().RunAsync(_stopping.Token)),
+            SuperviseAsync("the check of new states", () => Engine.Cells.Presumed.RunAsync(HandOvers.RestartAsync, _stopping.Token)),
             SuperviseAsync("the scrub", () => new StrongScrub(Engine, _logger).RunAsync(_stopping.Token)));
         return Task.CompletedTask;
     }

@@ -12,6 +12,9 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
     /// <summary>The state in the cell's last entry, which the next patch builds on. Changed in the step that submits the entry.</summary>
     private volatile Written _last = new(stored.State, stored.Chain);
 
+    /// <summary>Spares all but a cell's first write the engine's lock.</summary>
+    private bool MayBePresumed => _last.State.IsEmpty;
+
     /// <summary>Every entry names a cell. This one deletes one that nobody has.</summary>
     public static async Task CommitWithoutStateAsync(OwnershipEngine engine, HeldGroup held, IReadOnlyList<StoredRecord> results)
     {
@@ -27,6 +30,8 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
     /// <exception cref="OverloadedException">It could not wait.</exception>
     public async Task<long?> CommitAsync(OperationId operation, CommitBody body)
     {
+        if (MayBePresumed && IsPresumed(body.Cell))
+            body = await engine.Cells.Presumed.BeforeFirstWriteAsync(held, body).ConfigureAwait(false);
         while (true)
         {
             var entry = Encode(operation, body);
@@ -58,6 +63,11 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
 
         room.Dispose();
         return false;
+    }
+
+    private bool IsPresumed(string name)
+    {
+        lock (engine.Gate) return held.Presumed.Contains(name);
     }
 
     private Entry Encode(OperationId operation, CommitBody body)

@@ -20,19 +20,36 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
     private readonly ConcurrentDictionary<SiteId, MonotonicTime> _silentAt = new();
     private readonly ConcurrentDictionary<HeldGroup, bool> _learning = new();
 
-    /// <returns>The cell, at least as the own store should have it; null if no store that answers has one.</returns>
-    public async ValueTask<StoredCell?> FindAsync(HeldGroup held, string name)
+    private int OtherSites => engine.Machine.Members.Count(site => site != engine.Site);
+
+    /// <summary>Whether every other site's store is in the set of a hold, and can be reached.</summary>
+    public bool ReachesAll(HeldGroup held) => Reachable(held, asksSilent: true).Length >= OtherSites;
+
+    /// <param name="held">The hold.</param>
+    /// <param name="name">The cell.</param>
+    /// <param name="asksSilent">Whether to give a store that has lately been silent another, shorter chance.</param>
+    /// <returns>
+    /// The cell, at least as the own store should have it, or null if no store that answers has one; and whether all have answered.
+    /// </returns>
+    public async ValueTask<(StoredCell? Cell, bool IsSure)> FindAsync(HeldGroup held, string name, bool asksSilent = false)
     {
-        if (WhoMayHave(held, name) is []) return null;
+        lock (engine.Gate)
+            if (!engine.Format.IsTwo || !held.Names.MayExist(name))
+                return (null, true);
+        if (Reachable(held, asksSilent) is []) return (null, OtherSites == 0);
+        var answers = 0;
         await _questions.EnterAsync(0, engine.Waiting).ConfigureAwait(false);
         using var room = new StoreWindows.Room(0, _questions);
-        foreach (var member in WhoMayHave(held, name))
+        foreach (var member in Reachable(held, asksSilent))
         {
             try
             {
                 LearnAsync(held, member).Ignore();
                 engine.Metrics.AskedOtherStore();
-                if (await ReadAsync(held, member, name).ConfigureAwait(false) is { State.IsEmpty: false } found) return found;
+                var limit = IsSilent(member.Site) ? LongestQuestion / 6 : LongestQuestion;
+                if (await ReadAsync(held, member, name, limit).ConfigureAwait(false) is { State.IsEmpty: false } found)
+                    return (found, true);
+                answers++;
             }
             catch (ActiveActiveException error)
             {
@@ -42,18 +59,20 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
             }
         }
 
-        return null;
+        return (null, answers >= OtherSites);
     }
 
     /// <summary>Reads a cell from any store of the set, so that the hold's tail continues it.</summary>
     /// <exception cref="ActiveActiveException">It has not said in time.</exception>
-    public async Task<StoredCell> ReadAsync(HeldGroup held, InSyncMember member, string name)
+    public Task<StoredCell> ReadAsync(HeldGroup held, InSyncMember member, string name) => ReadAsync(held, member, name, LongestQuestion);
+
+    private async Task<StoredCell> ReadAsync(HeldGroup held, InSyncMember member, string name, TimeSpan limit)
     {
         CopyRead read;
         lock (engine.Gate) read = new(held.Group, held.Source, held.TailStart) { Names = [name] };
-        for (var began = engine.Now; engine.Now - began < LongestQuestion && !held.IsClosed;)
+        for (var began = engine.Now; engine.Now - began < limit && !held.IsClosed;)
         {
-            if (await engine.Stores.ReadAsync(member, read, LongestQuestion).ConfigureAwait(false) is { } answer
+            if (await engine.Stores.ReadAsync(member, read, limit).ConfigureAwait(false) is { } answer
                 && answer.Source.Base >= read.Least)
                 return answer.Cells[0];
             await Task.Delay(RetryPause, engine.Clock).ConfigureAwait(false);
@@ -64,12 +83,11 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
 
     private bool IsSilent(SiteId site) => _silentAt.TryGetValue(site, out var at) && engine.Now - at < SilentFor;
 
-    private InSyncMember[] WhoMayHave(HeldGroup held, string name)
+    private InSyncMember[] Reachable(HeldGroup held, bool asksSilent)
     {
-        lock (engine.Gate)
-            if (!engine.Format.IsTwo || !held.Names.MayExist(name))
-                return [];
-        return [.. held.Holder.Required.Where(member => engine.Stores.IsConnected(member.Site) && !IsSilent(member.Site))];
+        InSyncMember[] set;
+        lock (engine.Gate) set = [.. held.Holder.Required];
+        return Array.FindAll(set, member => engine.Stores.IsConnected(member.Site) && (asksSilent || !IsSilent(member.Site)));
     }
 
     private async Task LearnAsync(HeldGroup held, InSyncMember member)

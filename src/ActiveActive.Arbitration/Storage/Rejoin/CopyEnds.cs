@@ -16,6 +16,10 @@ internal sealed class CopyEnds(
 
     public required Action<BeginCopy> Begun { private get; init; }
 
+    public Action<string>? Found { private get; init; }
+
+    public Func<string, ChangePage, Task>? Overwriting { private get; init; }
+
     public Task<LogReply> AskSourceAsync(StoreRequest request) => stores.Own.ExecuteAsync(group, request, cancellationToken);
 
     public Task<CellStanding?> AskSourceAsync(CellRequest request) =>
@@ -27,6 +31,10 @@ internal sealed class CopyEnds(
 
     public Task<CellStanding?> AskJoinerAsync(string incarnation, CellRequest request) =>
         stores.ExecuteAsync(site, group, source with { Incarnation = incarnation }, request, deadline, cancellationToken);
+
+    public void OnFound(string incarnation) => Found?.Invoke(incarnation);
+
+    public Task BeforeOverwritingAsync(string incarnation, ChangePage page) => Overwriting?.Invoke(incarnation, page) ?? Task.CompletedTask;
 
     public void OnBegun(BeginCopy copy) => Begun(copy);
 

@@ -23,6 +23,7 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
     private readonly Queue<(Task<CellStanding?> Answer, int Bytes, long? Cursor)> _inFlight = [];
     private string _joiner = request.StoreIncarnation;
     private long _confirmed;
+    private bool _hasCells;
 
     /// <returns>The joining store's answer; null if the attempt has failed.</returns>
     /// <exception cref="ActiveActiveException">A store did not answer.</exception>
@@ -82,6 +83,8 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
     {
         var standing = await SettleAsync(() => ends.AskJoinerAsync(_joiner, TidyCells.Nothing));
         _joiner = standing?.Incarnation ?? _joiner;
+        _hasCells = standing?.Base > 0;
+        if (_hasCells) ends.OnFound(_joiner);
         return standing;
     }
 
@@ -129,6 +132,7 @@ internal sealed class GroupCopier(ICopyEnds ends, StoreRequest request)
     {
         var (reach, term) = (page.Source.Base, page.Source.Lineage.TermAt(page.Source.Base));
         var parts = Parts(page);
+        if (_hasCells) await ends.BeforeOverwritingAsync(_joiner, page);
         foreach (var (cells, batches) in parts)
         {
             var endsPage = cells == parts[^1].Cells;
@@ -192,6 +196,14 @@ internal interface ICopyEnds
     /// <param name="incarnation">Empty for whichever it is.</param>
     /// <param name="request">The request.</param>
     Task<CellStanding?> AskJoinerAsync(string incarnation, CellRequest request);
+
+    /// <summary>The joining store has answered, and has cells of its own.</summary>
+    void OnFound(string incarnation)
+    {
+    }
+
+    /// <summary>A page is about to be sent to such a store.</summary>
+    Task BeforeOverwritingAsync(string incarnation, ChangePage page) => Task.CompletedTask;
 
     /// <summary>A new copy is about to begin.</summary>
     void OnBegun(BeginCopy copy);

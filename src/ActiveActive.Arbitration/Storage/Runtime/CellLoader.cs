@@ -16,6 +16,8 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
 
     private readonly OtherCopies _others = new(engine, logger);
 
+    public PresumedStates Presumed => field ??= new(engine, _others, logger);
+
     /// <summary>
     /// Finds or loads a cell for a facet, and decodes its state before anyone relies on it: a failure now is known not applied.
     /// </summary>
@@ -148,10 +150,10 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
 
         StrongCell<T> cell;
-        bool wasLost;
+        Finding finding;
         try
         {
-            (var stored, wasLost) = await ReadAsync(held, name, tail, from).ConfigureAwait(false);
+            (var stored, finding) = await ReadAsync(held, name, tail, from).ConfigureAwait(false);
             cell = new(held, engine, codec, stored)
             {
                 Users = 1, Borrowed = borrows ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null,
@@ -169,10 +171,11 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
             if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
             if (!isCurrent) return Use(held, name);
             held.AddCell(cell);
-            if (wasLost) cell.Users++;
+            if (finding == Finding.PresumedNew) held.Presumed.Add(name);
+            if (finding == Finding.WasLost) cell.Users++;
         }
 
-        if (wasLost) GiveBackAsync(cell).Ignore();
+        if (finding == Finding.WasLost) GiveBackAsync(cell).Ignore();
         return cell;
     }
 
@@ -190,11 +193,12 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
     }
 
-    /// <summary>A cell as committed, and whether the own store has lost it.</summary>
-    private async Task<(StoredCell Cell, bool WasLost)> ReadAsync(
+    /// <summary>A cell as committed, and how it was found.</summary>
+    private async Task<(StoredCell Cell, Finding Finding)> ReadAsync(
         HeldGroup held, string name, List<(long Place, CommitBody Body)> tail, InSyncMember? from)
     {
-        if (from is not null) return (Continue((await _others.ReadAsync(held, from, name).ConfigureAwait(false)).Whole(), tail), false);
+        if (from is not null)
+            return (Continue((await _others.ReadAsync(held, from, name).ConfigureAwait(false)).Whole(), tail), Finding.Known);
         var isInTail = tail.Exists(entry => !entry.Body.IsPatch);
         StoredCell own;
         try
@@ -204,13 +208,15 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         catch (FormatException)
         {
             // Patches were added to a state that had vanished.
-            if (await _others.FindAsync(held, name).ConfigureAwait(false) is not { } whole) throw;
-            return (Continue(whole, tail), !isInTail);
+            if (await _others.FindAsync(held, name).ConfigureAwait(false) is not ({ } whole, _)) throw;
+            return (Continue(whole, tail), isInTail ? Finding.Known : Finding.WasLost);
         }
 
-        return own.IsDeleted && !isInTail && await _others.FindAsync(held, name).ConfigureAwait(false) is { } other
-            && other.Place >= own.Place
-            ? (Continue(other, tail), true) : (Continue(own, tail), false);
+        if (!own.IsDeleted || isInTail) return (Continue(own, tail), Finding.Known);
+        var (other, isSure) = await _others.FindAsync(held, name).ConfigureAwait(false);
+        if (other is not null && other.Place >= own.Place) return (Continue(other, tail), Finding.WasLost);
+        // A grave has the position of the deletion.
+        return (Continue(own, tail), isSure || own.Place > 0 ? Finding.Known : Finding.PresumedNew);
     }
 
     /// <summary>A stored cell with the entries that its store has yet to trim.</summary>
@@ -282,6 +288,17 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         if (held.FindCell(name) is not { } cell) return null;
         cell.Users++;
         return cell;
+    }
+
+    private enum Finding
+    {
+        Known,
+
+        /// <summary>The own store lacks it, and another has it.</summary>
+        WasLost,
+
+        /// <summary>The own store lacks it, and another could not be asked.</summary>
+        PresumedNew,
     }
 
     [LoggerMessage(EventId = 13, Level = LogLevel.Error,

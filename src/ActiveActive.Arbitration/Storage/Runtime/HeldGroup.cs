@@ -46,6 +46,12 @@ internal sealed class HeldGroup : IDisposable
     /// <summary>The records whose copies were found to differ, each with the end of the page that it was in.</summary>
     public Dictionary<string, long> Differing { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The cells in use that are served as new although a store could not be asked: see <see cref="PresumedStates"/>.</summary>
+    public HashSet<string> Presumed { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The incarnations of the stores that have begun to rejoin with cells of their own.</summary>
+    public Dictionary<SiteId, string> Joiners { get; } = [];
+
     /// <summary>Set once, by <see cref="Outboxes"/>. Any thread.</summary>
     public GroupOutbox? Outbox { get; set; }
 
@@ -217,7 +223,11 @@ internal sealed class HeldGroup : IDisposable
         _loads.Remove(cell.Name);
     }
 
-    public void RemoveCell(string name) => _cells.Remove(name);
+    public void RemoveCell(string name)
+    {
+        _cells.Remove(name);
+        Presumed.Remove(name);
+    }
 
     /// <summary>Trims the logs that are due.</summary>
     public void Trim(MonotonicTime now, StrongStateOptions options)
@@ -267,6 +277,7 @@ internal sealed class HeldGroup : IDisposable
         _lag.OnCommitted(bytes);
         Results.OnCommitted(body);
         Names.OnEntry(entry.Sequence, body.Cell);
+        if (Presumed.Count > 0) Presumed.Remove(body.Cell);
         if (body.State.IsEmpty && !body.IsHeartbeat) LastDeletion = entry.Sequence;
     }
 

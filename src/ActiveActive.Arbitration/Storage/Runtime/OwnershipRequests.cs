@@ -167,6 +167,11 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         var ends = new CopyEnds(engine.Stores, site, held.Group, held.Source, engine.Options.Timings.JoinTimeout / 4, held.OwnershipLost)
         {
             Advanced = onPart,
+            Found = incarnation =>
+            {
+                lock (engine.Gate) held.Joiners[site] = incarnation;
+            },
+            Overwriting = (incarnation, page) => engine.Cells.Presumed.BeforeCopyAsync(held, new(site, incarnation), page),
             Begun = copy =>
             {
                 engine.Metrics.Copied(copy.IsFull);
@@ -181,6 +186,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         finally
         {
             if (reply is null) engine.Step(now => held.Holder.OnCopyFailed(site, request, now), held);
+            if (reply is null)
+                lock (engine.Gate) held.Joiners.Remove(site);
         }
     }
 

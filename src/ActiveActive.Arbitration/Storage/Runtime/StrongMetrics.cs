@@ -28,6 +28,7 @@ internal sealed class StrongMetrics
     private readonly RareEvents _bugs;
     private readonly RareEvents _dropped;
     private readonly RareEvents _repaired;
+    private readonly RareEvents _kept;
     private readonly Counter<long> _scrubbed;
     private readonly Counter<long> _asked;
     private readonly Counter<long> _reminders;
@@ -64,6 +65,8 @@ internal sealed class StrongMetrics
         _bugs.Expect();
         _repaired = new RareEvents(Meter, "activeactive.strong.repaired", "{record}", "Records that a store had lost or damaged.");
         _repaired.Expect();
+        _kept = new RareEvents(Meter, "activeactive.strong.kept", "{state}", "Older copies of states that were written as new.");
+        _kept.Expect();
         _scrubbed = Meter.CreateCounter<long>("activeactive.strong.scrubbed", "{record}", "Records that the scrub has compared.");
         _asked = Meter.CreateCounter<long>(
             "activeactive.strong.absences.checked", "{state}", "Questions to another site's store about a state that the own one lacks.");
@@ -124,6 +127,8 @@ internal sealed class StrongMetrics
     public void Dropped(string kind, long count) => _dropped.Add(count, new KeyValuePair<string, object?>("kind", kind));
 
     public void Repaired(int count) => _repaired.Add(count);
+
+    public void Kept() => _kept.Add(1);
 
     public void Scrubbed(long count) => _scrubbed.Add(count);
 
