@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using ActiveActive.EventHubs.InMemory;
 using ActiveActive.EventHubs.Options;
@@ -187,6 +189,10 @@ public sealed class EventHubStreamOptions
 
     /// <summary>The network between this process's site and <see cref="Memory"/>; null if they share a site.</summary>
     internal VolatileNetwork? WayToMemory { get; set; }
+
+    /// <summary>Whose hub it is meant to be, for a kind of hub that can keep a label; null for nobody's.</summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public Func<Transport.HubOwner>? Owner { get; set; }
 
     /// <summary>The hub that a connection string is for, its <c>EntityPath</c>; null when it is for a whole namespace.</summary>
     /// <param name="connectionString">As for <see cref="ConnectionString"/>.</param>

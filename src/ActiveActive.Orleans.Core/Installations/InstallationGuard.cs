@@ -11,6 +11,8 @@ internal sealed partial class InstallationGuard(
     SiloSettings settings, IServiceProvider services, TimeProvider time, ILogger<InstallationGuard> logger)
     : BackgroundService, ILifecycleParticipant<ISiloLifecycle>
 {
+    private const int FirstLooks = 120;
+
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
     private readonly GuardedStore[] _stores =
@@ -26,6 +28,7 @@ internal sealed partial class InstallationGuard(
     {
         settings.Store.Claim = new(settings.Silo.ServiceId, settings.Site, number: 0);
         services.AddSingleton<InstallationGuard>();
+        if (settings.Arbiter.Kind.Length > 0) services.AddSingleton<IInstallation, SiloInstallation>();
         // Without either, the store is only Orleans' own storage.
         if (!settings.Replication.Enabled && settings.Arbiter.Kind.Length == 0) return;
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<InstallationGuard>())
@@ -48,8 +51,13 @@ internal sealed partial class InstallationGuard(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await _started.Task.WaitAsync(stoppingToken);
-        using var timer = new PeriodicTimer(Period, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken)) await LabelAsync(stoppingToken);
+        // A new installation should not sign events without its id for long.
+        for (var looks = 0; ; looks++)
+        {
+            var isNew = Arbiter is not null && looks < FirstLooks && _stores[0].Claim.Label.Installation is null;
+            await Task.Delay(isNew ? Period / 10 : Period, time, stoppingToken);
+            await LabelAsync(stoppingToken);
+        }
     }
 
     private static void Refuse(string? reason)

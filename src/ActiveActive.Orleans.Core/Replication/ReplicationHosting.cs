@@ -46,9 +46,15 @@ internal static class ReplicationHosting
             options.SlowStart = section.SlowStart;
             options.RemoteAckTimeout = section.RemoteAckTimeout;
             options.StartTimeout = section.StartTimeout;
-            options.Hub = hub => reach(settings.Site, hub);
-            foreach (var peer in peers) options.Peers[peer] = hub => reach(peer, hub);
+            options.Hub = hub => Describe(settings.Site, hub);
+            foreach (var peer in peers) options.Peers[peer] = hub => Describe(peer, hub);
         });
+
+        void Describe(SiteId site, EventHubStreamOptions hub)
+        {
+            reach(site, hub);
+            hub.Owner = () => new($"{settings.Silo.ServiceId}/{site}", settings.Store.Claim?.Label.Installation);
+        }
     }
 
     private static Action<SiteId, EventHubStreamOptions> Reach(ReplicationSection section)

@@ -94,6 +94,11 @@ internal sealed class RedisHubConnection : IDisposable
     {
         // Off the lock, and off the scheduler of the pulling agent that asked first.
         await Task.Delay(after, _time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        return (await _finder.FindAsync(before: null).ConfigureAwait(false)).Link;
+        var (link, facts) = await _finder.FindAsync(before: null).ConfigureAwait(false);
+        if (!facts.IsReplica) return link;
+        // It would answer a reader without an error, however far behind it is.
+        await link.DisposeAsync().ConfigureAwait(false);
+        throw new RedisConnectionException(
+            ConnectionFailureType.UnableToConnect, "only a replica answers: reach its master, or promote it.");
     }
 }

@@ -39,6 +39,7 @@ internal sealed class RedisHubReader : IHubReader
     private readonly TimeProvider _time;
     private readonly RedisHubConnection _queries;
     private readonly RedisHubConnection _blocking;
+    private readonly RedisHubLabel _label;
     private readonly ConcurrentDictionary<int, Reading> _readings = new();
     private readonly Channel<bool> _changes =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -53,12 +54,17 @@ internal sealed class RedisHubReader : IHubReader
         _hub = hub;
         _time = time;
         _queries = hub.Connect(hub.Options.RequestTimeout);
+        _label = new(hub, _queries, writes: false, time);
         // Megabytes may have to cross a slow network.
         _blocking = hub.Connect(hub.Options.ProduceTimeout + HeadPeriod);
         _ = Task.Run(RunAsync);
     }
 
-    public Task<HubIdentity> IdentityAsync(CancellationToken cancellationToken) => _hub.RequireAsync(_queries).WaitAsync(cancellationToken);
+    public async Task<HubIdentity> IdentityAsync(CancellationToken cancellationToken)
+    {
+        await _label.RequireAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return await _hub.RequireAsync(_queries).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     public async Task<LogBounds> LogBoundsAsync(int partition, CancellationToken cancellationToken) =>
         BoundsOf(await InspectAsync(partition, [partition]).WaitAsync(cancellationToken).ConfigureAwait(false));
@@ -102,10 +108,10 @@ internal sealed class RedisHubReader : IHubReader
     private static EntryLink LinkOf(RedisResult id, RedisResult previous) =>
         new(StreamOffsets.Of((string?)id), StreamOffsets.Of((string?)previous));
 
-    /// <returns>The bytes that were looked at.</returns>
-    private static long Deliver(Reading reading, RedisResult entries)
+    /// <returns>The entries that were taken, and their bytes.</returns>
+    private static (int Entries, long Bytes) Deliver(Reading reading, RedisResult entries)
     {
-        var (buffer, bytes) = (reading.Buffer, 0L);
+        var (buffer, taken, bytes) = (reading.Buffer, 0, 0L);
         for (var i = 0; i < entries.Length; i++)
         {
             var (id, fields) = (entries[i][0], entries[i][1]);
@@ -124,12 +130,12 @@ internal sealed class RedisHubReader : IHubReader
 
             var payload = (byte[]?)fields[11] ?? [];
             var encoding = (EventEncoding)(int)fields[9] is var known and <= EventEncoding.Orleans ? known : EventEncoding.Unknown;
-            bytes += payload.Length;
+            (taken, bytes) = (taken + 1, bytes + payload.Length);
             if (buffer.Add(StreamId.Create((byte[]?)fields[5], (byte[]?)fields[7]), new(link.Offset, encoding, payload))) break;
         }
 
         buffer.Publish();
-        return bytes;
+        return (taken, bytes);
     }
 
     private Task<RedisResult> InspectAsync(int partition, RedisValue[] arguments) => _queries.AskAsync(
@@ -158,7 +164,7 @@ internal sealed class RedisHubReader : IHubReader
     private async Task ReadAsync(Reading[] readings)
     {
         var (head, streams) = await FetchAsync(readings).ConfigureAwait(false);
-        var (bytes, hasMore) = (0L, false);
+        var (bytes, hasMore, kept) = (0L, false, int.MaxValue);
         foreach (var (index, reading) in readings.Index())
         {
             var buffer = reading.Buffer;
@@ -168,7 +174,10 @@ internal sealed class RedisHubReader : IHubReader
             }
             else if (streams.TryGetValue(reading.Key, out var entries))
             {
-                bytes += Deliver(reading, entries);
+                var delivered = Deliver(reading, entries);
+                bytes += delivered.Bytes;
+                if (delivered.Entries < entries.Length && delivered.Bytes >= _hub.Options.MaxBatchBytes)
+                    kept = Math.Min(kept, delivered.Entries);
                 hasMore |= entries.Length == _count;
             }
             else if (head is not null && StreamOffsets.Of(head[index + 1]) + 1 != buffer.Next)
@@ -181,7 +190,8 @@ internal sealed class RedisHubReader : IHubReader
             }
         }
 
-        if (bytes >= 2 * _hub.Options.MaxBatchBytes) _count = Math.Max(1, _count / 2);
+        // What did not fit is fetched again, so the count falls at once to what did.
+        if (bytes >= 2 * _hub.Options.MaxBatchBytes || kept < _count) _count = Math.Max(1, Math.Min(kept, _count / 2));
         else if (hasMore && bytes < _hub.Options.MaxBatchBytes) _count = Math.Min(MostEntries, 2 * _count);
     }
 
@@ -190,6 +200,7 @@ internal sealed class RedisHubReader : IHubReader
     {
         var isDue = _time.GetElapsedTime(_headSeen) >= HeadPeriod;
         if (isDue) _headSeen = _time.GetTimestamp();
+        if (isDue) await _label.RequireAsync().ConfigureAwait(false);
         object[] arguments =
         [
             "COUNT", _count, "BLOCK", readings.Length < _readings.Count ? ShortBlockMilliseconds : BlockMilliseconds, "STREAMS",

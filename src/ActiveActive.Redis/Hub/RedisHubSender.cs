@@ -11,7 +11,8 @@ internal sealed partial class RedisHubSender(RedisHub hub, TimeProvider time, IL
 {
     /// <summary>
     /// It trims first: a full server refuses only a script's first write, and never <c>XTRIM</c>, so a lower retention frees it. Each entry
-    /// has the count of bytes before it, which stays true whoever else deletes entries. 64 bytes stand for what Redis adds to one.
+    /// has the count of bytes before it, which stays true whoever else deletes entries. 64 bytes stand for what Redis adds to one. A call
+    /// trims about a thousand entries more than it adds, since the server does nothing else meanwhile.
     /// </summary>
     private const string AppendScript = """
         -- KEYS: the head, the stream. ARGV: partition, partition count, bytes to keep, tag; then namespace, key, encoding, payload of each.
@@ -24,14 +25,14 @@ internal sealed partial class RedisHubSender(RedisHub hub, TimeProvider time, IL
         local total = added
         for i = 5, #ARGV, 4 do total = total + size(i) end
         if total - trimmed > limit then
-          local goal, from, first = total - limit + limit / 64, '-', nil
+          local goal, from, first, left = total - limit + limit / 64, '-', nil, 1024 + #ARGV / 4
           trimmed = added
           repeat
             local entries = redis.call('XRANGE', KEYS[2], from, '+', 'COUNT', 4)
             for _, entry in ipairs(entries) do
               local before = tonumber(entry[2][4])
-              if before and before >= goal then first, trimmed = entry[1], before break end
-              from = '(' .. entry[1]
+              if before and (before >= goal or left <= 0) then first, trimmed = entry[1], before break end
+              from, left = '(' .. entry[1], left - 1
             end
           until first or #entries == 0
           if first then redis.call('XTRIM', KEYS[2], 'MINID', first) else redis.call('XTRIM', KEYS[2], 'MAXLEN', 0) end
@@ -63,6 +64,8 @@ internal sealed partial class RedisHubSender(RedisHub hub, TimeProvider time, IL
     private long _queued;
     private long _saidFull;
     private volatile bool _isDisposed;
+
+    private RedisHubLabel Label => field ??= new(hub, _connection, writes: true, time);
 
     public async Task SendAsync(int partition, IReadOnlyList<HubMessage> messages)
     {
@@ -122,6 +125,7 @@ internal sealed partial class RedisHubSender(RedisHub hub, TimeProvider time, IL
             {
                 if (await TryAsync().ConfigureAwait(false)) return;
                 await hub.RequireAsync(_connection).ConfigureAwait(false);
+                Label.Forget();
                 if (await TryAsync().ConfigureAwait(false)) return;
                 throw new HubUnavailableException($"{hub} was deleted again.");
             }
@@ -134,8 +138,12 @@ internal sealed partial class RedisHubSender(RedisHub hub, TimeProvider time, IL
             }
         }
 
-        async Task<bool> TryAsync() => (bool)await _connection.RunAsync(
-            link => link.Database.ScriptEvaluateAsync(AppendScript, keys, arguments, link.Flags)).ConfigureAwait(false);
+        async Task<bool> TryAsync()
+        {
+            await Label.RequireAsync().ConfigureAwait(false);
+            return (bool)await _connection.RunAsync(link => link.Database.ScriptEvaluateAsync(AppendScript, keys, arguments, link.Flags))
+                .ConfigureAwait(false);
+        }
     }
 
     private string SayFull()

@@ -63,6 +63,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
             MaxQueue = _options.MaxChangesPerGrain
         };
         Codec = new EnvelopeCodec(_options.Keys!, Limits.Decoding.MaxBytes) { Partitions = Keys.Count };
+        Events = new(Codec, services.GetService<IInstallation>());
         _hubs[Site] = Describe(_options.Hub!);
         foreach (var (peer, hub) in _options.Peers) _hubs[peer] = Describe(hub);
         Lives = new LifeNumbers(() => Store, Site);
@@ -97,6 +98,9 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     public ReplicatedKeys Keys { get; }
     public ReplicaLimits Limits { get; }
     public EnvelopeCodec Codec { get; }
+
+    /// <summary>What is written to a hub and read from one.</summary>
+    public SignedEvents Events { get; }
     public LifeNumbers Lives { get; }
     public ReplicaDirectory Directory { get; }
     public RememberedStates Remembered { get; }

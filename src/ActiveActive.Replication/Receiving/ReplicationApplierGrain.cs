@@ -104,6 +104,7 @@ internal sealed partial class ReplicationApplierGrain(
     {
         var progress = _progress[origin];
         var batch = new ApplyBatch();
+        await runtime.Events.PrepareAsync(items.SelectMany(item => EnvelopePack.Unpack(item.Item)), runtime.HubName(origin));
         foreach (var item in items)
             foreach (var content in EnvelopePack.Unpack(item.Item)) Read(origin, OffsetOf(item), content, batch);
         foreach (var (partition, section) in batch.Partitions)
@@ -140,7 +141,7 @@ internal sealed partial class ReplicationApplierGrain(
 
     private void Read(SiteId origin, long offset, ReadOnlyMemory<byte> content, ApplyBatch batch)
     {
-        var status = runtime.Codec.TryRead(content, runtime.HubName(origin), out var delta);
+        var status = runtime.Events.TryRead(content, runtime.HubName(origin), out var delta);
         switch (status)
         {
             case EnvelopeStatus.Read when delta!.Origin == origin && delta.Partition % runtime.HubPartitions(origin) == _hubPartition:
@@ -199,7 +200,8 @@ internal sealed partial class ReplicationApplierGrain(
             batch.Parked.Add((items[i].Delta.Partition, new ParkedEvent
             {
                 Origin = origin.Value, Reason = answers[i].ToString(), Grain = target.Grain, State = target.State, Offset = items[i].Offset,
-                At = now, Event = items[i].Event.ToArray(),
+                // Without the installation's id: a restore has another.
+                At = now, Event = runtime.Codec.Write(items[i].Delta, runtime.HubName(origin)),
             }));
         }
     }

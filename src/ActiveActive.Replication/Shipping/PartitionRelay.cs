@@ -339,7 +339,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         byte[] bytes;
         try
         {
-            bytes = runtime.Codec.Write(new ShippedDelta
+            bytes = runtime.Events.Write(new ShippedDelta
             {
                 Origin = runtime.Site, Incarnation = _incarnation, Partition = partition, Number = number, Grain = grain, State = state,
                 Schema = Math.Max(1, schema),

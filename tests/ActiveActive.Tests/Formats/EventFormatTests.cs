@@ -33,6 +33,23 @@ public sealed class EventFormatTests
         }
     }
 
+    /// <summary>O7. An earlier release verifies the hub's name alone.</summary>
+    [Fact]
+    public void Event_OfAnotherInstallation_IsRefusedOnceNoEarlierReleaseRuns()
+    {
+        var codec = new EnvelopeCodec(new EnvelopeKeys([.. Enumerable.Range(0, EnvelopeKeys.MinBytes).Select(i => (byte)i)]), 1024);
+        var production = new SignedEvents(codec, new Installation("production"));
+        var staging = new SignedEvents(codec, new Installation("staging"));
+        var updating = new SignedEvents(codec, new Installation("production", HasEarlierRelease: true));
+
+        Capture.Holds("envelope-of-installation", EnvelopeCodec.Format, production.Write(Delta, "replication"), Read, EnvelopeStatus.Read);
+        Assert.Equal(EnvelopeStatus.Forged, Read(staging.Write(Delta, "replication")));
+        Assert.Equal(EnvelopeStatus.Read, Read(codec.Write(Delta, "replication")));
+        Assert.Equal(EnvelopeStatus.Read, codec.TryRead(updating.Write(Delta, "replication"), "replication", out _));
+
+        EnvelopeStatus Read(byte[] bytes) => production.TryRead(bytes, "replication", out _);
+    }
+
     /// <summary>Several events in one message of a hub.</summary>
     [Fact]
     public void Pack() => Capture.Holds(
@@ -101,4 +118,9 @@ public sealed class EventFormatTests
     private static string Show(ShippedDelta d) =>
         $"{d.Origin} {d.Incarnation} {d.Partition} {d.Number} {d.Grain} {d.State} {d.Schema} {d.Interval} {d.Since} "
         + $"{Encoding.UTF8.GetString(d.Delta.Span)}";
+
+    private sealed record Installation(string? Id, bool HasEarlierRelease = false) : IInstallation
+    {
+        public Task LearnAsync() => throw new InvalidOperationException("its id is known.");
+    }
 }

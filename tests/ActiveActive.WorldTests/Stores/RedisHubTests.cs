@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using ActiveActive.EventHubs;
 using ActiveActive.EventHubs.Events;
 using ActiveActive.EventHubs.Transport;
@@ -219,6 +221,54 @@ public sealed class RedisHubTests : IAsyncLifetime
         Assert.Contains("has 1 partitions, not 4", refusal.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>O7.</summary>
+    [Theory, InlineData("shop/a", "staging", "another installation"), InlineData("blog/a", "production", "shop/a, not to blog/a")]
+    public async Task Hub_OfAnotherOwner_IsNeitherWrittenNorRead(string name, string installation, string whose)
+    {
+        _options.Owner = () => new("shop/a", "production");
+        await SendAsync(0, 1);
+        var options = new EventHubStreamOptions { RequestTimeout = _options.RequestTimeout, Owner = () => new(name, installation) };
+        _server.Reach(options, partitions: 1);
+        var hub = Open(options);
+        using var reader = hub.CreateReader();
+        using var sender = hub.CreateSender();
+
+        var refusal = await Assert.ThrowsAsync<HubUnavailableException>(() => reader.IdentityAsync(Cancellation));
+        var sending = sender.SendAsync(0, [Event(1)]);
+        await Until.AnswerAsync("the writer to try again", () => CallsAsync("hmget"), calls => calls > 8 || sending.IsCompleted);
+        sender.Dispose();
+
+        await Assert.ThrowsAsync<HubUnavailableException>(() => sending);
+        Assert.Contains($"belongs to {whose}", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(1, (int)await AskAsync("XLEN", Stream));
+    }
+
+    [Fact]
+    public async Task Server_ThatIsAReplica_IsNotRead()
+    {
+        await SendAsync(0, 1);
+        await _server.ExecuteAsync("REPLICAOF", "127.0.0.1", FreePorts.Take());
+        using var reader = Open(_options).CreateReader();
+
+        var refusal = await Assert.ThrowsAsync<HubUnavailableException>(() => reader.LogBoundsAsync(0, Cancellation));
+
+        Assert.Contains("only a replica answers", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Retention_IsLoweredFarBelowWhatIsKept_IsReachedInShortSteps()
+    {
+        _options.RetentionBytes = 1 << 30;
+        foreach (var batch in Enumerable.Range(0, 3000).Select(Event).Chunk(100)) await _sender.SendAsync(0, batch);
+        _options.RetentionBytes = Retention;
+
+        await SendAsync(0, 1);
+        Assert.InRange((int)await AskAsync("XLEN", Stream), 1900, 2000);
+
+        await SendAsync(0, 10);
+        Assert.InRange((int)await AskAsync("XLEN", Stream), 1, 64);
+    }
+
     [Fact]
     public async Task Password_ThatIsWrong_IsNotShown()
     {
@@ -264,6 +314,10 @@ public sealed class RedisHubTests : IAsyncLifetime
             }
         }
     }
+
+    private async Task<int> CallsAsync(string command) => int.Parse(
+        Regex.Match($"{await AskAsync("INFO", "commandstats")}", $@"cmdstat_{command}:calls=(\d+)").Groups[1].Value,
+        CultureInfo.InvariantCulture);
 
     private async Task<RedisResult> AskAsync(string command, params object[] arguments)
     {

@@ -22,6 +22,7 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     private volatile bool _isTwo;
     private volatile bool _hasTwoBegun;
     private volatile bool _missesSite = true;
+    private volatile bool _hasEarlierRelease = true;
 
     /// <summary>1 while <see cref="NoteAsync"/> runs, and once it has found nothing left to do.</summary>
     private int _isNoting;
@@ -39,6 +40,9 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
 
     /// <summary>Like <see cref="IsTwo"/>, but also true in a silo that came later and does not agree to it.</summary>
     public bool HasTwoBegun => _hasTwoBegun;
+
+    /// <summary>Whether a silo of 0.2.0 or earlier ran at the arbiter's last answer; true before the first.</summary>
+    public bool HasEarlierRelease => _hasEarlierRelease;
 
     /// <summary>How many of the arbiter's answers have shown that format 2 has not begun.</summary>
     public long TimesSeenOne => Volatile.Read(ref _timesSeenOne);
@@ -79,7 +83,13 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     {
         bool isNoted;
         bool? agree;
-        lock (engine.Gate) (isNoted, agree) = (engine.Machine.IsFormatTwoNoted, IsTwo ? true : engine.Machine.AllTakeFormatTwo(engine.Now));
+        lock (engine.Gate)
+        {
+            (isNoted, agree) = (engine.Machine.IsFormatTwoNoted, IsTwo ? true : engine.Machine.AllTakeFormatTwo(engine.Now));
+            // Later releases name the sites of their heartbeats in every session.
+            if (isAnswered) _hasEarlierRelease = engine.Machine.OtherSilos(engine.Now).Any(silo => silo.Record.HeartbeatSites is null);
+        }
+
         if (!isNoted && (agree != true || !IsAllowed))
         {
             _missesSite = agree is null;
