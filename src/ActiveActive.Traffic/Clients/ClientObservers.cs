@@ -35,6 +35,8 @@ internal sealed class ClientObservers(IServiceProvider carrier)
 
     private object Identity => carrier.GetRequiredService(ClientInternals.Details);
 
+    private Serializer Serializer => field ??= carrier.GetRequiredService<Serializer>();
+
     /// <summary>Prepares the container of a cluster's client.</summary>
     public void AddTo(IServiceCollection services)
     {
@@ -67,7 +69,7 @@ internal sealed class ClientObservers(IServiceProvider carrier)
         lock (_lock)
         {
             if (_observers.Count >= _sweepAt) Sweep();
-            var observer = _observers[id] = new(id, new(obj), new(1));
+            var observer = _observers[id] = new(id, new(obj), new(1)) { IsRouted = grains is IMultiClusterClient };
             foreach (var table in _tables.Values) Register(table, observer);
         }
 
@@ -98,6 +100,15 @@ internal sealed class ClientObservers(IServiceProvider carrier)
     private static void Register(object table, Observer observer)
     {
         if (observer.Target.TryGetTarget(out var target)) ClientInternals.Register(table, observer.Id, target);
+    }
+
+    /// <summary>Gives an observer references that outlive the site which has sent them.</summary>
+    private void RouteArguments(GrainId observer, IInvokable request)
+    {
+        if (_observers.GetValueOrDefault(observer) is not { IsRouted: true }) return;
+        for (var at = 0; at < request.GetArgumentCount(); at++)
+            if (request.GetArgument(at) is { } argument)
+                request.SetArgument(at, ReceivedReferences.Route(argument, Serializer)!);
     }
 
     private void Remove(GrainId id)
@@ -166,6 +177,7 @@ internal sealed class ClientObservers(IServiceProvider carrier)
 
             var source = CallSource.Take(context);
             HiddenContext.Hide();
+            observers.RouteArguments(context.TargetId, context.Request);
             var rest = source == context.SourceId
                 ? context
                 : new IncomingCall(context, source, context.Grain, IncomingCall.FiltersOf(context.Grain, Later), Responses);
@@ -183,5 +195,9 @@ internal sealed class ClientObservers(IServiceProvider carrier)
         }
     }
 
-    private sealed record Observer(GrainId Id, WeakReference<IAddressable> Target, SemaphoreSlim Turn);
+    private sealed record Observer(GrainId Id, WeakReference<IAddressable> Target, SemaphoreSlim Turn)
+    {
+        /// <summary>Whether it was not made through one cluster's own client.</summary>
+        public bool IsRouted { get; init; }
+    }
 }

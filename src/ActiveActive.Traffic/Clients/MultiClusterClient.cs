@@ -236,6 +236,7 @@ internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenc
 {
     private GrainReferenceActivator? _activator;
     private GrainInterfaceTypeResolver? _interfaces;
+    private Serializer? _serializer;
 
     /// <summary>
     /// Set once, before the first reference is made: the router needs the clusters, which need the container this is part of.
@@ -243,7 +244,7 @@ internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenc
     public RecencyRouter Router { get; set; } = null!;
 
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
-        ResultShape<T>.HasReferences
+        ReceivedReferences.MayBeIn<T>()
             ? InvokeForReferenceAsync<T>(reference, request, options)
             : Router.InvokeAsync<T>(reference, request, options);
 
@@ -255,16 +256,12 @@ internal sealed class RoutingRuntime(IServiceProvider services) : IGrainReferenc
         Router.InvokeAsync<object>(reference, request, options).AsTask().Ignore();
 
     /// <summary>A reference returned by a grain belongs to the answering client: give callers a routed one.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<T?> InvokeForReferenceAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var answer = await Router.InvokeAsync<T>(reference, request, options).ConfigureAwait(false);
         if (answer is not GrainReference returned)
-        {
-            // This container's serializer makes routed references, wherever they are.
-            var serializer = services.GetRequiredService<Serializer>();
-            return serializer.Deserialize<T>(serializer.SerializeToArray(answer));
-        }
-
+            return ReceivedReferences.Route(answer, _serializer ??= services.GetRequiredService<Serializer>());
         _activator ??= services.GetRequiredService<GrainReferenceActivator>();
         return (T)(object)_activator.CreateReference(returned.GrainId, returned.InterfaceType);
     }

@@ -164,6 +164,19 @@ public sealed class RoutedCallTests(TwoClusters clusters) : IClassFixture<TwoClu
         Assert.Equal("b", await other.Where());
     }
 
+    [Fact]
+    public async Task Reference_BehindObjectInAnEnumerationOrAnObserversArgument_IsRouted()
+    {
+        var observer = new Observer();
+        var reference = clusters.Client.CreateObjectReference<ITrialObserver>(observer);
+        var yielded = await Trial().Hide(reference).SingleAsync(TestContext.Current.CancellationToken);
+        var (_, given) = Assert.IsType<(int, IEchoGrain)>(observer.Value);
+
+        using var scope = Prefer("b");
+
+        Assert.Equal(("b", "b"), (await ((IEchoGrain)yielded["grain"]).Where(), await given.Where()));
+    }
+
     [Theory, MemberData(nameof(Sites))]
     public async Task Call_OneWay_Arrives(string site)
     {
@@ -242,6 +255,14 @@ public sealed class RoutedCallTests(TwoClusters clusters) : IClassFixture<TwoClu
         private readonly TaskCompletionSource<string> _site = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<string> Site => _site.Task;
+
+        public object? Value { get; private set; }
+
+        public Task Given(object value)
+        {
+            Value = value;
+            return Task.CompletedTask;
+        }
 
         public Task Told(string site)
         {

@@ -8,6 +8,9 @@ public interface ITrialObserver : IGrainObserver
 {
     [Alias("Told")]
     Task Told(string site);
+
+    [Alias("Given")]
+    Task Given(object value);
 }
 
 /// <summary>Counts its actual effects, and fails in every way a call can.</summary>
@@ -69,6 +72,10 @@ public interface ITrialGrain : IGrainWithStringKey
 
     [Alias("Tell")]
     Task Tell(ITrialObserver observer);
+
+    /// <summary>Yields a reference that no declared type shows, and gives the observer another.</summary>
+    [Alias("Hide")]
+    IAsyncEnumerable<Dictionary<string, object>> Hide(ITrialObserver observer);
 }
 
 public sealed class TrialGrain(SiteName site) : Grain, ITrialGrain
@@ -159,6 +166,12 @@ public sealed class TrialGrain(SiteName site) : Grain, ITrialGrain
     public Task<IEchoGrain> Other(string key) => Task.FromResult(GrainFactory.GetGrain<IEchoGrain>(key));
 
     public Task Tell(ITrialObserver observer) => observer.Told(site.Name);
+
+    public async IAsyncEnumerable<Dictionary<string, object>> Hide(ITrialObserver observer)
+    {
+        await observer.Given((1, GrainFactory.GetGrain<IEchoGrain>("given")));
+        yield return new() { ["number"] = 1, ["grain"] = GrainFactory.GetGrain<IEchoGrain>("yielded") };
+    }
 
     private void Affect()
     {

@@ -9,7 +9,7 @@ public sealed partial class OrleansInternalsTests
     private static readonly string[] OtherReflection =
     [
         "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
-        "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ResultShape", "SdkState", "SharedImports", "StateCollections",
+        "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ReceivedReferences", "SdkState", "SharedImports", "StateCollections",
         "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "TableTrial", "VisibleLogs",
     ];
 
