@@ -13,6 +13,9 @@ namespace ActiveActive.Silo;
 /// <summary>Redis as a site's store. Orleans' own provider keeps the site-local states there.</summary>
 internal sealed class RedisHosting : IStoreHosting
 {
+    /// <summary>The provider behind the default one.</summary>
+    public const string SiteStoreName = "aa.redis-store";
+
     private const string DeletingName = "aa.redis-deleting";
     private const int ReconnectMilliseconds = 250;
 
@@ -38,19 +41,27 @@ internal sealed class RedisHosting : IStoreHosting
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
         silo.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(configuration));
         silo.Services.AddSingleton<ISiteNotes, RedisSiteNotes>().AddSingleton<ISiteKeys, RedisKeys>();
-        AddStorage(StoreHosting.RedisName, DefaultStorage.SiteStore);
+        AddProvider(StoreHosting.RedisName);
+        AddStorage(SiteStoreName, DefaultStorage.SiteStore);
         AddStorage(DeletingName, DefaultStorage.Deleting);
 
-        void AddStorage(string name, string key)
+        void AddProvider(string name)
         {
-            silo.Services.AddOptions<RedisStorageOptions>(name).Configure<IConnectionMultiplexer>((redis, connection) =>
+            silo.Services.AddOptions<RedisStorageOptions>(name).PostConfigure<IConnectionMultiplexer>((redis, connection) =>
             {
+                // Many applications have a provider of their own named "redis", and its options are these.
+                if (redis.ConfigurationOptions is not null) return;
                 redis.ConfigurationOptions = configuration;
                 redis.CreateMultiplexer = _ => Task.FromResult((connection, IsShared: true));
                 redis.GrainStorageSerializer = new StateSerializer(options.MaxStateBytes);
                 if (name == DeletingName) redis.DeleteStateOnClear = true;
             });
             silo.AddRedisGrainStorage(name);
+        }
+
+        void AddStorage(string name, string key)
+        {
+            AddProvider(name);
             silo.Services.AddKeyedSingleton<IGrainStorage>(key, (services, _) => new GuardedGrainStorage(
                 StandInStorage.Behind(services.GetRequiredKeyedService<IGrainStorage>(name)),
                 services.GetRequiredService<IConnectionMultiplexer>(), connections,

@@ -15,7 +15,7 @@ internal sealed class RedisKeys(IOptionsMonitor<RedisStorageOptions> stores, IOp
         storage is RedisGrainStorage ? ListRedisAsync(stores.Get(wanted.Storage), $"{Prefix}{wanted.Grain}/", $"/{wanted.State}") : null;
 
     public IAsyncEnumerable<string> ListAsync(string beginning, string end) =>
-        ListRedisAsync(stores.Get(StoreHosting.RedisName), Prefix + beginning, end, hasOneMaster: true)
+        ListRedisAsync(stores.Get(RedisHosting.SiteStoreName), Prefix + beginning, end, hasOneMaster: true)
             .Select(found => beginning + found.Key + end);
 
     private static async IAsyncEnumerable<StoredKey> ListRedisAsync(
