@@ -21,6 +21,13 @@ internal sealed class AzureKeys(
             _ => null,
         };
 
+    public Task<bool>? HasStatesAsync(IGrainStorage storage, string name, CancellationToken cancellationToken) => (storage switch
+    {
+        AzureBlobGrainStorage => ListBlobsAsync(containers.Get(name), "", cancellationToken),
+        AzureTableGrainStorage => ListTableAsync(tables.Get(name), $"{cluster.Value.ServiceId}/", state: null, cancellationToken),
+        _ => null,
+    })?.AnyAsync(found => !found.Key.StartsWith(DatabaseMarks.Name, StringComparison.Ordinal), cancellationToken).AsTask();
+
     public StateTable? TableOf(IGrainStorage storage, string name, string state) =>
         storage is AzureTableGrainStorage && tables.Get(name) is var table
             ? new($"{table.TableServiceClient?.AccountName}\n{table.TableName}\n{Clean(state)}", grain => Clean($"{grain}")) : null;
@@ -39,15 +46,15 @@ internal sealed class AzureKeys(
 
     /// <summary>Characters that a table does not allow in keys are replaced by underscores.</summary>
     private static async IAsyncEnumerable<StoredKey> ListTableAsync(
-        AzureTableStorageOptions options, string before, string state, [EnumeratorCancellation] CancellationToken cancellationToken)
+        AzureTableStorageOptions options, string before, string? state, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (from, row) = (Clean(before), Clean(state));
+        var from = Clean(before);
         var table = (options.TableServiceClient ?? throw StoredKeys.Silent("a table storage without TableServiceClient"))
             .GetTableClient(options.TableName);
         var to = from[..^1] + (char)(from[^1] + 1);
-        var found = table.QueryAsync<TableEntity>(
-            TableClient.CreateQueryFilter($"PartitionKey ge {from} and PartitionKey lt {to} and RowKey eq {row}"),
-            select: [nameof(TableEntity.PartitionKey)], cancellationToken: cancellationToken);
+        var filter = TableClient.CreateQueryFilter($"PartitionKey ge {from} and PartitionKey lt {to}")
+            + (state is null ? "" : TableClient.CreateQueryFilter($" and RowKey eq {Clean(state)}"));
+        var found = table.QueryAsync<TableEntity>(filter, select: [nameof(TableEntity.PartitionKey)], cancellationToken: cancellationToken);
         await foreach (var entity in found)
         {
             var key = entity.PartitionKey[from.Length..];

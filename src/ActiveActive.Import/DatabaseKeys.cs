@@ -26,6 +26,9 @@ internal sealed class DatabaseKeys(IOptionsMonitor<AdoNetGrainStorageOptions> da
         storage is AdoNetGrainStorage
             ? ListDatabaseAsync(databases.Get(wanted.Storage), wanted.Keys, wanted.State, cancellationToken) : null;
 
+    public Task<bool>? HasStatesAsync(IGrainStorage storage, string name, CancellationToken cancellationToken) =>
+        storage is AdoNetGrainStorage ? HasRowsAsync(databases.Get(name), cancellationToken) : null;
+
     public object? DatabaseOf(IGrainStorage? storage, string name) =>
         storage is AdoNetGrainStorage ? (object?)databases.Get(name).DataSource ?? databases.Get(name).ConnectionString ?? "" : null;
 
@@ -45,9 +48,30 @@ internal sealed class DatabaseKeys(IOptionsMonitor<AdoNetGrainStorageOptions> da
     {
         await using var connection = Connect(options);
         await connection.OpenAsync(cancellationToken);
-        await using var command = connection.CreateCommand();
+        await using var command = CommandFor(connection, state);
         command.CommandText = "SELECT GrainIdN0, GrainIdN1, GrainIdExtensionString FROM OrleansStorage "
             + "WHERE ServiceId = @ServiceId AND GrainTypeString = @State AND PayloadBinary IS NOT NULL";
+        await using var rows = await command.ExecuteReaderAsync(cancellationToken);
+        while (await rows.ReadAsync(cancellationToken))
+            yield return Read(
+                Convert.ToInt64(rows.GetValue(0), CultureInfo.InvariantCulture),
+                Convert.ToInt64(rows.GetValue(1), CultureInfo.InvariantCulture),
+                await rows.IsDBNullAsync(2, cancellationToken) ? null : rows.GetString(2), keys);
+    }
+
+    private async Task<bool> HasRowsAsync(AdoNetGrainStorageOptions options, CancellationToken cancellationToken)
+    {
+        await using var connection = Connect(options);
+        await connection.OpenAsync(cancellationToken);
+        await using var command = CommandFor(connection, DatabaseMarks.Name);
+        command.CommandText = "SELECT CASE WHEN EXISTS (SELECT 1 FROM OrleansStorage "
+            + "WHERE ServiceId = @ServiceId AND GrainTypeString <> @State AND PayloadBinary IS NOT NULL) THEN 1 ELSE 0 END";
+        return Convert.ToInt32(await command.ExecuteScalarAsync(cancellationToken), CultureInfo.InvariantCulture) == 1;
+    }
+
+    private DbCommand CommandFor(DbConnection connection, string state)
+    {
+        var command = connection.CreateCommand();
         command.CommandTimeout = 0; // it may have millions
         foreach (var (parameter, value) in new[] { ("@ServiceId", cluster.Value.ServiceId), ("@State", state) })
         {
@@ -56,12 +80,7 @@ internal sealed class DatabaseKeys(IOptionsMonitor<AdoNetGrainStorageOptions> da
             command.Parameters.Add(added);
         }
 
-        await using var rows = await command.ExecuteReaderAsync(cancellationToken);
-        while (await rows.ReadAsync(cancellationToken))
-            yield return Read(
-                Convert.ToInt64(rows.GetValue(0), CultureInfo.InvariantCulture),
-                Convert.ToInt64(rows.GetValue(1), CultureInfo.InvariantCulture),
-                await rows.IsDBNullAsync(2, cancellationToken) ? null : rows.GetString(2), keys);
+        return command;
     }
 
     private static DbConnection Connect(AdoNetGrainStorageOptions options)

@@ -14,6 +14,10 @@ internal sealed class RedisKeys(IOptionsMonitor<RedisStorageOptions> stores, IOp
     public IAsyncEnumerable<StoredKey>? ListAsync(IGrainStorage storage, WantedKeys wanted, CancellationToken cancellationToken) =>
         storage is RedisGrainStorage ? ListRedisAsync(stores.Get(wanted.Storage), $"{Prefix}{wanted.Grain}/", $"/{wanted.State}") : null;
 
+    public Task<bool>? HasStatesAsync(IGrainStorage storage, string name, CancellationToken cancellationToken) =>
+        storage is not RedisGrainStorage ? null
+        : ListRedisAsync(stores.Get(name), Prefix, "").AnyAsync(found => StoredKeys.IsApplications(found.Key), cancellationToken).AsTask();
+
     public IAsyncEnumerable<string> ListAsync(string beginning, string end) =>
         ListRedisAsync(stores.Get(RedisHosting.SiteStoreName), Prefix + beginning, end, hasOneMaster: true)
             .Select(found => beginning + found.Key + end);

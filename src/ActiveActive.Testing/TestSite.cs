@@ -102,7 +102,8 @@ public sealed class TestSite
         for (var partition = 0; partition < store.Keys.Count; partition++)
             while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
-        while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }))
+        while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }
+            || silo?.Services.GetRequiredService<PeerImports>() is { AreKnown: false }))
             await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
     }
 

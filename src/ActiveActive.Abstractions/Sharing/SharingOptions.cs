@@ -29,6 +29,10 @@ public sealed class SharingOptions
     /// <summary>Where the data is that the application stored before it was shared; default <see cref="SharingImport.AnySite"/>.</summary>
     [Description("where to look for data from before it was shared: AnySite, OwnSite (each site's providers have all of it) or None")]
     public SharingImport Import { get; set; }
+
+    /// <summary>How many rows of the old providers each site imports in the background; default 250, and 0 for none.</summary>
+    [Description("rows a second that each site imports from the old providers in the background; 0 for none")]
+    public int ImportStatesPerSecond { get; set; } = 250;
 }
 
 /// <summary>How a grain class is shared between the sites.</summary>
@@ -44,7 +48,7 @@ public enum SharingMode
 /// <summary>Where strong state looks for what a provider stored before strong state stood in for it.</summary>
 public enum SharingImport
 {
-    /// <summary>In every site. A state that was never written or imported needs all of them.</summary>
+    /// <summary>In every site. A new state needs them all, until their imports are complete or they prove to have one database.</summary>
     AnySite,
 
     /// <summary>In the site that needs it: every site's provider has all the data.</summary>

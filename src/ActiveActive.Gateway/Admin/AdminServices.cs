@@ -55,7 +55,7 @@ internal static class AdminServices
         services.AddSingleton<HistoryRecorder>().AddHostedService(s => s.GetRequiredService<HistoryRecorder>());
         services.AddSingleton(settings.Drills).AddSingleton<AdminAddress>().AddSingleton<DrillLibrary>().AddSingleton<DrillBoard>()
             .AddSingleton<DrillMetrics>().AddSingleton<DrillHands>().AddSingleton<DrillFaults>().AddSingleton<ClientFaults>()
-            .AddSingleton<DrillVerification>().AddSingleton<DrillCleanup>().AddSingleton<DrillDesk>();
+            .AddSingleton<DrillVerification>().AddSingleton<DrillNewKeys>().AddSingleton<DrillCleanup>().AddSingleton<DrillDesk>();
         // The desk stops first, and with it the running drill.
         services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
         Checkup.AddTo(services);

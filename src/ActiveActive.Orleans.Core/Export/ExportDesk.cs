@@ -5,13 +5,13 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Silo.Export;
 
 /// <summary>
-/// One site's part in <c>operator export</c> (O11): writes all shared data through this site's providers, a page for each request. It
-/// keeps no progress, since a row that has the data already is not written again. Thread-safe.
+/// One site's part in <c>operator export</c> (O11): writes all shared data through this site's providers, a page for each request. A row
+/// that has the data already is not written again. Thread-safe.
 /// </summary>
 internal sealed class ExportDesk(
     StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, OldRows oldRows,
     StrongStateRuntime runtime, IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses,
-    PauseCopy copy, ProviderTables tables)
+    PauseCopy copy, ProviderTables tables, WrittenParts written)
 {
     /// <summary>Some providers insert a row twice if two writers find none.</summary>
     private readonly ConcurrentDictionary<(string Kind, int Part), SemaphoreSlim> _turns = new();
@@ -58,23 +58,28 @@ internal sealed class ExportDesk(
     public async Task<StepReport> StepAsync(
         string pass, string kind, int part, string? after, HashSet<ulong> disputed, bool isPartial, CancellationToken cancellationToken)
     {
-        var step = new ExportStep(Parse("pass", pass, Enum.GetValues<ExportPass>()), disputed, cancellationToken) { IsPartial = isPartial };
+        var (walk, pause) = (Parse("pass", pass, Enum.GetValues<ExportPass>()), Pause);
         if (part < 0 || part >= Parts.GetValueOrDefault(kind))
             throw new InvalidRequestException("part", $"there is no part {part} of '{kind}'.");
-        if (step.UsesProviders && Pause.Stage != ExportStage.Closed)
+        if (walk >= ExportPass.Write && pause.Stage != ExportStage.Closed)
             throw new ConflictException("the application is not paused: somebody has cancelled the export, or begun another.");
         var turn = _turns.GetOrAdd((kind, part), _ => new(1));
         await turn.WaitAsync(cancellationToken);
         try
         {
-            return step.Report(await (kind switch
+            var before = walk >= ExportPass.Write ? await written.ReadAsync(kind, part, pause.Revision) : null;
+            var step = new ExportStep(walk, disputed, cancellationToken) { IsPartial = isPartial, Unwritten = before?.Unwritten ?? [] };
+            if (walk == ExportPass.Guard && !before!.IsWhole) return step.Report(next: null);
+            var next = await (kind switch
             {
                 "strong" => strong.RunAsync(step, part, after),
                 "replicated" => replicated.RunAsync(step, part, after),
                 "reminders" => reminders.RemoveStaleAsync(step, part),
                 "rows" => oldRows.NameAsync(step, part),
                 _ => leftovers.NameAsync(step),
-            }));
+            });
+            if (walk == ExportPass.Write) await written.WriteAsync(kind, part, before! with { IsWhole = before.IsWhole || next is null });
+            return step.Report(next);
         }
         finally
         {

@@ -19,11 +19,13 @@ internal static class ExportHosting
         if (services.GetService<StrongStateRuntime>() is null)
             throw new ConflictException("an export pauses the application through the arbiter, and this silo has none: set Arbiter:Kind.");
         var routes = Make<ExportRoutes>();
-        var tables = Make<ProviderTables>(routes, Make<TableTrial>());
-        var writer = Make<ProviderWriter>(tables);
+        var trial = Make<TableTrial>();
+        var tables = Make<ProviderTables>(routes, trial);
+        var writer = Make<ProviderWriter>(tables, trial);
         var (replicated, reminders) = (Make<ReplicatedExport>(routes, writer), Make<ReminderExport>(routes));
         var strong = Make<StrongExport>(routes, writer, replicated, reminders, Make<StreamExport>(routes, writer));
-        return Make<ExportDesk>(strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes, tables), tables);
+        return Make<ExportDesk>(
+            strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes, tables), tables, Make<WrittenParts>());
 
         T Make<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(services, parts);
     }

@@ -4,9 +4,7 @@ using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Journals;
-using Orleans.EventSourcing;
 using Orleans.Metadata;
-using Orleans.Providers;
 using Orleans.Storage;
 
 namespace ActiveActive.Silo.Export;
@@ -60,7 +58,7 @@ internal sealed class ExportRoutes(
                     _ => "is not registered",
                 } + ": register a database under that name",
             };
-        if (StoredKeys.LacksPackage(storage))
+        if (StoredKeys.LacksPackage(storage.GetType()))
             return new(subject) { Refusal = $"the rows of the provider '{provider}' cannot be checked: add the package {Packages.Import}" };
         var serializer = SiteProviders.SerializerOf(storage);
         return new(subject)
@@ -128,15 +126,11 @@ internal sealed class ExportRoutes(
             };
         var forms = providers.FormsOf(state.Provider);
         if (!state.IsJournal) return To(subject, state.Provider, state.Name, state.Type) with { Codec = forms };
-        var name = grain.GetCustomAttribute<LogConsistencyProviderAttribute>()?.ProviderName;
-        var journals = name is null
-            ? services.GetService<ILogViewAdaptorFactory>() : services.GetKeyedService<ILogViewAdaptorFactory>(name);
-        if ((journals is StandInJournals || (journals, name) is (null, null))
-            && StandInJournals.StoredTypesOf(grain).ToArray() is [var events, var latest])
-            return To(subject, state.Provider, state.Name, journals is StandInJournals { KeepsEvents: true } ? events : latest) with
+        if (StandInJournals.StoredTypeOf(grain, services) is { } journal)
+            return To(subject, state.Provider, state.Name, journal) with
             {
                 Codec = forms,
-                Event = events.GenericTypeArguments[0],
+                Event = StandInJournals.StoredTypesOf(grain).First().GenericTypeArguments[0],
             };
         return new(subject) { Refusal = "its log-consistency provider is neither Orleans' LogStorage nor its StateStorage" };
     }

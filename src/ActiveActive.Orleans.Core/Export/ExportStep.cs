@@ -1,3 +1,6 @@
+using System.IO.Hashing;
+using System.Text;
+
 namespace ActiveActive.Silo.Export;
 
 /// <summary>Counts what becomes of the records of one page. Thread-safe.</summary>
@@ -23,7 +26,13 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
     /// <summary>Whether the operator has given up what cannot be carried.</summary>
     public bool IsPartial { get; init; }
 
+    /// <inheritdoc cref="WrittenPart.Unwritten"/>
+    /// <remarks>Writing keeps it up to date, and reading back leaves those records out.</remarks>
+    public SortedSet<ulong> Unwritten { get; init; } = [];
+
     public bool UsesProviders => pass >= ExportPass.Write;
+
+    public bool ReadsBack => pass >= ExportPass.Check;
 
     public CancellationToken Stopping => cancellationToken;
 
@@ -40,10 +49,15 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
     /// <param name="carry">Says whether its row differs, and null if there is nothing to carry.</param>
     public async Task CarryAsync(string subject, string to, object record, Func<Task<bool?>> carry)
     {
+        var (digest, isCarried) = (XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{subject}\n{record}")), false);
+        if (ReadsBack && Unwritten.Contains(digest)) return;
         try
         {
-            if (await carry() is not { } differs) return;
-            if (differs && pass == ExportPass.Check)
+            var outcome = await carry();
+            isCarried = true;
+            if (outcome is not { } differs) return;
+            if (differs && pass == ExportPass.Guard) Add(Fate.Failed, subject, record, $"it has changed in {to} since the export");
+            else if (differs && pass == ExportPass.Check)
                 Add(Fate.Failed, subject, record, $"{to} does not return what was written. {ProviderWriter.SharedRow}");
             else Add(Fate.Carried, subject, record, to);
             if (differs && pass == ExportPass.Write) Interlocked.Increment(ref _written);
@@ -59,6 +73,10 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
         catch (Exception error) when (error is not OutOfMemoryException && !cancellationToken.IsCancellationRequested)
         {
             Add(Fate.Failed, subject, record, error.Message);
+        }
+        finally
+        {
+            if (pass == ExportPass.Write) NoteWrite(digest, isCarried);
         }
     }
 
@@ -93,6 +111,15 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
         lock (_gate) return new(next, _written, [.. _lines.Values], _claims, _found);
     }
 
+    private void NoteWrite(ulong record, bool isCarried)
+    {
+        lock (_gate)
+        {
+            if (isCarried) Unwritten.Remove(record);
+            else if (Unwritten.Count < WrittenPart.MostUnwritten) Unwritten.Add(record);
+        }
+    }
+
     private void Add(Fate fate, string subject, object record, string detail, long count = 1)
     {
         lock (_gate)
@@ -125,6 +152,9 @@ internal enum ExportPass
 
     /// <summary>Reads back what was written.</summary>
     Check,
+
+    /// <summary>The same for what an earlier run has written, before a later one may overwrite it or let the application run.</summary>
+    Guard,
 }
 
 /// <summary>What became of a page.</summary>

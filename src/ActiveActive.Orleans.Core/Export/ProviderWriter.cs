@@ -10,10 +10,13 @@ namespace ActiveActive.Silo.Export;
 
 /// <summary>Writes a state through a provider of this site, which knows its own keys and formats. Thread-safe.</summary>
 /// <remarks>Methods say whether the row differs. While planning, they read only one that may be site-local.</remarks>
-internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reader)
+internal sealed class ProviderWriter(ProviderTables tables, TableTrial trial, ProviderReader reader)
 {
     /// <summary>Why a row changes under an export. Whether writing or reading back meets that first is a matter of timing.</summary>
     public const string SharedRow = "Another grain's state may have the same row, or another program writes there";
+
+    /// <summary>What follows a provider's own words for a row that it refuses.</summary>
+    public const string GivenUp = "It takes other rows. With --partial, plain Orleans will find what the row had before, if anything";
 
     private static readonly byte[] ReminderHandle = Encoding.ASCII.GetBytes(nameof(StrongGrainReminder));
 
@@ -46,6 +49,7 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
     /// <summary>Writes a function of what the row has, which may be nothing.</summary>
     public async Task<bool?> ChangeAsync<T>(ExportStep step, ProviderRow row, GrainId grain, Func<T?, T> change)
     {
+        RequireRoom(row, grain, change);
         var local = await ClaimAsync(step, row, grain);
         if (!step.UsesProviders && local is null) return false;
         var plain = PlainPass.Begin();
@@ -89,11 +93,24 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
         }
     }
 
-    /// <summary>A state that was stored in another way may have more than the provider's serializer keeps.</summary>
+    private static void RequireRoom<T>(ProviderRow row, GrainId grain, Func<T?, T> change)
+    {
+        if (ProviderLimits.RefuseKey(row.Storage, grain) is { } refusal) throw new StateNotKeptException(refusal);
+        if (ProviderLimits.BytesOf(row.Storage) is { } most && row.Forms.Encode(change(default)).Length is var bytes && bytes > most)
+            throw new StateNotKeptException(FormattableString.Invariant(
+                $"it has {bytes:N0} bytes, and {row.Place} takes {most:N0}: make it smaller, or register another provider"));
+    }
+
+    /// <summary>
+    /// A state that was stored in another way may have more than the provider's serializer keeps. And a serializer that changes a state
+    /// as it reads, as by adding to a list with initial items, would change it once more.
+    /// </summary>
     private void RequirePlain<T>(ExportRoute route, T state)
     {
         var (row, bytes) = (route.Row!, Encode(route.Row!, state));
-        if (route.Codec != row.Forms && !JsonNode.DeepEquals(reader.PictureOf(state), reader.PictureOf(row.Forms.Decode<T>(bytes))))
+        var copy = row.Forms.Decode<T>(bytes);
+        if ((route.Codec != row.Forms || !bytes.AsSpan().SequenceEqual(TryEncode(row, copy)))
+            && !JsonNode.DeepEquals(reader.PictureOf(state), reader.PictureOf(copy)))
             throw new StateNotKeptException(
                 $"the serializer of '{row.Provider}' does not read back all of {typeof(T).Name}: change the class, or the serializer");
     }
@@ -106,7 +123,7 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
         if (found.AsSpan().SequenceEqual(wanted)) return true;
         var copy = row.Forms.Decode<T>(wanted);
         // A computed property may differ each time. Such a row is written in every run, and must still pass the check.
-        return found.AsSpan().SequenceEqual(TryEncode(row, copy)) || (step.Pass == ExportPass.Check
+        return found.AsSpan().SequenceEqual(TryEncode(row, copy)) || (step.ReadsBack
             && reader.PictureOf(stored) is { } seen && JsonNode.DeepEquals(seen, reader.PictureOf(copy)));
     }
 
@@ -136,7 +153,7 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
                 $"{local.Type}, site-local '{row.Name}'", new GrainId(local.Type, grain.Key),
                 $"if it exists, it is in the row of {grain} in {row.Place}, and --partial destroys it for good. If the two classes never "
                 + "have the same key, nothing is lost. Otherwise give each a database of its own");
-        return step.Pass == ExportPass.Write ? CallAsync(row, grain, replace) : Task.CompletedTask;
+        return step.Pass == ExportPass.Write ? ChangeRowAsync(row, grain, replace) : Task.CompletedTask;
     }
 
     private async Task<(GrainState<T> Held, bool IsThere)> ReadAsync<T>(ProviderRow row, GrainId grain, ClassState? local)
@@ -157,6 +174,30 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
             && await reader.ReadAsync<T>(row.Storage, new(row.Provider, row.Name, grain)) is not null));
     }
 
+    /// <summary>Tells a row that the provider refuses from a provider that fails, which <c>--partial</c> must not give up.</summary>
+    private async Task ChangeRowAsync(ProviderRow row, GrainId grain, Func<Task> change)
+    {
+        try
+        {
+            await CallAsync(row, grain, change);
+        }
+        catch (OutcomeUnknownException failure) when (IsRefusal(failure))
+        {
+            if (!await trial.TakesWritesAsync(row, grain)) throw;
+            try
+            {
+                await CallAsync(row, grain, change);
+            }
+            catch (OutcomeUnknownException again) when (IsRefusal(again))
+            {
+                if (!await trial.TakesWritesAsync(row, grain)) throw;
+                throw new StateNotKeptException($"{row.Place} refuses it: {again.InnerException!.Message} {GivenUp}");
+            }
+        }
+
+        static bool IsRefusal(Exception failure) => failure.InnerException is not (InconsistentStateException or TimeoutException);
+    }
+
     private async Task CallAsync(ProviderRow row, GrainId grain, Func<Task> call)
     {
         try
@@ -166,7 +207,7 @@ internal sealed class ProviderWriter(ProviderTables tables, ProviderReader reade
         catch (Exception error) when (error is not OutOfMemoryException)
         {
             var why = error is InconsistentStateException ? $" {SharedRow}" : "";
-            throw new OutcomeUnknownException($"{row.Place} has failed on '{row.Name}' of {grain}: {error.Message}{why}");
+            throw new OutcomeUnknownException($"{row.Place} has failed on '{row.Name}' of {grain}: {error.Message}{why}", error);
         }
     }
 }

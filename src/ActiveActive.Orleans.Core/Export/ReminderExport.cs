@@ -60,6 +60,8 @@ internal sealed class ReminderExport(ExportRoutes routes, IStrongStateCodec code
 
     private async Task<bool?> WriteAsync(ExportStep step, GrainId grain, string name, StrongReminder reminder)
     {
+        if (ProviderLimits.RefuseReminder(_table!.GetType().Name, grain, name) is { } refusal)
+            throw new StateNotKeptException(refusal);
         if (!step.UsesProviders) return false;
         var start = DateTimeOffset.FromUnixTimeMilliseconds(reminder.First ?? reminder.DueAt).UtcDateTime;
         var period = TimeSpan.FromMilliseconds(reminder.Period);
@@ -69,8 +71,36 @@ internal sealed class ReminderExport(ExportRoutes routes, IStrongStateCodec code
             || (ReminderBeat.PeriodOf(row.Period) == reminder.Period && (row.StartAt - start).Duration() < Precision)))
             return false;
         if (step.Pass == ExportPass.Write)
-            await _table.UpsertRow(
+            await UpsertAsync(
                 new() { GrainId = grain, ReminderName = name, StartAt = start, Period = period, ETag = row?.ETag! }, step.Stopping);
         return true;
+    }
+
+    /// <summary>Tells a row that the table refuses from a table that fails, which <c>--partial</c> must not give up.</summary>
+    private async Task UpsertAsync(ReminderEntry entry, CancellationToken stopping)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await _table!.UpsertRow(entry, stopping);
+                return;
+            }
+            catch (Exception error) when (error is not (TimeoutException or OperationCanceledException or OutOfMemoryException))
+            {
+                await TryTableAsync(entry, stopping);
+                if (attempt == 2) throw new StateNotKeptException($"{Place} refuses it: {error.Message} {ProviderWriter.GivenUp}");
+            }
+        }
+    }
+
+    /// <summary>Writes and removes a reminder of no grain, which is not due for a year.</summary>
+    private async Task TryTableAsync(ReminderEntry like, CancellationToken stopping)
+    {
+        var nobody = GrainId.Create("aa.export", $"{Guid.NewGuid():n}");
+        var start = services.GetRequiredService<TimeProvider>().GetUtcNow().UtcDateTime.AddYears(1);
+        var eTag = await _table!.UpsertRow(
+            new() { GrainId = nobody, ReminderName = TableTrial.Mark, StartAt = start, Period = like.Period }, stopping);
+        await _table.RemoveRow(nobody, TableTrial.Mark, eTag!, stopping);
     }
 }

@@ -14,7 +14,6 @@ internal sealed class ReplicatedExport(
 {
     private const int PageGrains = 256;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private static readonly MethodInfo Carry =
@@ -29,13 +28,8 @@ internal sealed class ReplicatedExport(
     public async Task<string?> FindUnsettledAsync()
     {
         if (_runtime is null || !shared.Classes.Any(StrongGrainClass.HasReplicatedState)) return null;
-        var (now, began) = (time.GetUtcNow(), time.GetTimestamp());
-        while (await grains.GetGrain<ISettledGrain>(0).GetAsync() is not { } settled || settled.Until < now)
-        {
-            if (time.GetElapsedTime(began) > Patience) return $"replicated writes of site {_runtime.Site} have not reached all sites";
-            await Task.Delay(LookEvery, time);
-        }
-
+        if (!await Settling.WaitAsync(grains, time, Patience))
+            return $"replicated writes of site {_runtime.Site} have not reached all sites";
         var inboxes = await Task.WhenAll(
             Enumerable.Range(0, Partitions).SelectMany(_ => _runtime.Members, (part, site) => _runtime.Store.Inbox.ReadAsync(part, site)));
         return inboxes.Any(inbox => inbox.NeedsState) ? $"the store of site {_runtime.Site} is fetching replicated state it lacks" : null;

@@ -2,7 +2,6 @@ using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Streams;
-using Orleans.Providers;
 using Orleans.Streams;
 
 namespace ActiveActive.Silo.Export;
@@ -25,8 +24,7 @@ internal sealed class StreamExport(
                 : step.CarryAsync($"stream provider '{id.ProviderName}', events", "", id, () => NameBehindAsync(step, id, stored));
         var route = routes.To(
             $"stream provider '{id.ProviderName}', subscriptions",
-            providers.Named(id.ProviderName) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : id.ProviderName,
-            "PubSubRendezvousGrain", StreamInternals.RendezvousState);
+            providers.SubscriptionsOf(id.ProviderName), SiteProviders.Subscriptions, StreamInternals.RendezvousState);
         return step.CarryAsync(route.Subject, route.Row?.Place ?? "", id, () =>
         {
             Subscriber[] all = [.. Subscribers.Decode(stored).All.Where(IsApplications).DistinctBy(one => one.Id)];

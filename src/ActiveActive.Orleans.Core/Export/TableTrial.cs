@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using ActiveActive.Silo.Import;
 using Orleans.Storage;
@@ -9,6 +10,7 @@ namespace ActiveActive.Silo.Export;
 /// Finds out whether two states have one table, for which providers have no API: it writes a blank state under a key of its own, looks who
 /// else sees it, and clears it. It uses the application's types and names, since a provider may know no others.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore is only awaited, and so has no handle.")]
 internal sealed class TableTrial(ProviderReader reader)
 {
     /// <summary>Is in both kinds of key. It is always the same, so that a trial removes what an interrupted one has left.</summary>
@@ -20,6 +22,9 @@ internal sealed class TableTrial(ProviderReader reader)
     private static readonly MethodInfo Write = Method(nameof(WhileWrittenAsync));
     private static readonly MethodInfo Look = Method(nameof(LookAsync));
 
+    /// <summary>Trials at once would have one row.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+
     /// <returns>Those that see what the writer writes; none if its provider does not take the trial.</returns>
     /// <exception cref="OutcomeUnknownException">The blank state may still be there.</exception>
     public async Task<ClassState[]> FindReadersAsync(ClassState writer, ClassState[] others, CancellationToken cancellationToken)
@@ -30,6 +35,24 @@ internal sealed class TableTrial(ProviderReader reader)
         await (Task)Write.MakeGenericMethod(writer.Row.Type).Invoke(this, [writer.Row, new GrainId(writer.Type, key), look])!;
         var after = await LookAtAllAsync(during.Keys, key, cancellationToken);
         return [.. during.Where(seen => after.GetValueOrDefault(seen.Key) != seen.Value).Select(seen => seen.Key)];
+    }
+
+    /// <summary>Whether a provider takes a blank state now, so that another failure is due to its row.</summary>
+    /// <exception cref="OutcomeUnknownException">The blank state may still be there.</exception>
+    public async Task<bool> TakesWritesAsync(ProviderRow row, GrainId like)
+    {
+        var (key, isWritten) = (like.TryGetGuidKey(out _, out _) ? GuidKey : IdSpan.Create(Mark), false);
+        Func<Task> look = () => Task.FromResult(isWritten = true);
+        await _turn.WaitAsync();
+        try
+        {
+            await (Task)Write.MakeGenericMethod(row.Type).Invoke(this, [row, new GrainId(like.Type, key), look])!;
+            return isWritten;
+        }
+        finally
+        {
+            _turn.Release();
+        }
     }
 
     private static MethodInfo Method(string name) => typeof(TableTrial).GetMethod(name, BindingFlags.Instance | BindingFlags.NonPublic)!;

@@ -14,8 +14,8 @@ namespace ActiveActive.Silo.Import;
 /// Each site reads its own and asks the others for theirs.
 /// </summary>
 internal sealed class FormerStates(
-    IServiceProvider services, StateCodec states, SiteProviders providers, ProviderReader reader, SharedImports shared, SharedGrains grains)
-    : IFormerStates
+    IServiceProvider services, StateCodec states, SiteProviders providers, ProviderReader reader, SharedImports shared, SharedGrains grains,
+    OldDatabases databases) : IFormerStates
 {
     /// <summary>Resolved lazily: the link is built with its handlers, one of which depends on this.</summary>
     private ISiteLink Link => services.GetRequiredService<ISiteLink>();
@@ -43,8 +43,14 @@ internal sealed class FormerStates(
             return withShared && StorageForms.HasState(stored.Span) ? Decode<T>(state, stored) : null;
         // Under that setting a cleared state may have left no mark.
         if (wasShared && grains.Options.Import == SharingImport.None && !grains.Options.KeepProviders.Contains(state.Provider)) return null;
-        if (site == Link.Site) return await ReadAsync<T>(from, grain);
-        if (services.GetService<ISiteList>()?.IsNeeded(site) == false) return null;
+        if (site != Link.Site && services.GetService<ISiteList>()?.IsNeeded(site) == false) return null;
+        return site == Link.Site || await databases.IsOwnAsync(site, state.Provider)
+            ? await databases.ReadAsync(Link.Site, state, asked => ReadAsync<T>(from, asked.Grain))
+            : await databases.ReadAsync(site, state, asked => AskAsync<T>(site, from, asked.Grain));
+    }
+
+    private async Task<T?> AskAsync<T>(SiteId site, IImportedState from, GrainId grain) where T : class
+    {
         var request = JsonSerializer.SerializeToUtf8Bytes(new string[] { grain.ToString(), from.Name });
         try
         {

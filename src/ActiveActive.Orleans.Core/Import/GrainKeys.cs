@@ -4,7 +4,7 @@ namespace ActiveActive.Silo.Import;
 
 /// <summary>
 /// The keys of one grain class in the application's notation: <c>42</c> and <c>f81d4fae-7dec-11d0-a765-00a0c91e6bf6</c>, where Orleans uses
-/// <c>2A</c> and a GUID without dashes. A compound key is <c>42+text</c>. Pure.
+/// <c>2A</c> and a GUID without dashes. A compound key is <c>42+text</c>.
 /// </summary>
 internal sealed class GrainKeys
 {
@@ -25,6 +25,13 @@ internal sealed class GrainKeys
 
     /// <summary>Whether a key begins with a GUID.</summary>
     public bool AreGuids => _isGuid;
+
+    /// <summary>A key of the same kind as a grain's, which no grain has had.</summary>
+    public static IdSpan NewLike(GrainId grain) =>
+        NewKey(isInteger: !grain.TryGetGuidKey(out _, out _) && grain.TryGetIntegerKey(out _, out _));
+
+    /// <summary>A key that no grain has had.</summary>
+    public IdSpan New() => NewKey(_isInteger);
 
     /// <summary>Reads a key as the application writes it.</summary>
     public bool TryRead(string text, out IdSpan key)
@@ -58,4 +65,8 @@ internal sealed class GrainKeys
         else return null;
         return string.IsNullOrEmpty(extension) ? text : $"{text}+{extension}";
     }
+
+    private static IdSpan NewKey(bool isInteger) => Guid.NewGuid() is var random && isInteger
+        ? GrainIdKeyExtensions.CreateIntegerKey(BitConverter.ToInt64(random.ToByteArray()) & long.MaxValue)
+        : GrainIdKeyExtensions.CreateGuidKey(random);
 }

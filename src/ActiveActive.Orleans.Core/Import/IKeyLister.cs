@@ -9,6 +9,11 @@ internal interface IKeyLister
     /// <exception cref="InvalidRequestException">It cannot list its keys, as it is configured.</exception>
     IAsyncEnumerable<StoredKey>? ListAsync(IGrainStorage storage, WantedKeys wanted, CancellationToken cancellationToken);
 
+    /// <summary>Whether a storage has any state of this service, besides <see cref="DatabaseMarks"/>.</summary>
+    /// <returns>Null for a storage of another kind.</returns>
+    /// <exception cref="InvalidRequestException">It cannot list its keys, as it is configured.</exception>
+    Task<bool>? HasStatesAsync(IGrainStorage storage, string name, CancellationToken cancellationToken);
+
     /// <summary>Identifies a relational database, regardless of the storage's name; null for any other storage.</summary>
     object? DatabaseOf(IGrainStorage? storage, string name) => null;
 

@@ -3,8 +3,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
-using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Storage;
 
@@ -12,9 +10,8 @@ namespace ActiveActive.Silo.Import;
 
 /// <summary>Imports the pre-migration state of whole grain classes, for <c>operator import</c>.</summary>
 internal sealed class ImportDesk(
-    IOptions<GrainTypeOptions> options, GrainTypeResolver types, IGrainFactory grains, IServiceProvider services,
-    StoredKeys stored, ISiteIdentity site, IFormerStates former, SiteProviders providers, ProviderReader reader, SharedGrains shared,
-    TimeProvider time)
+    ImportSources sources, OwnImport own, GrainTypeResolver types, IGrainFactory grains, IServiceProvider services, ISiteIdentity site,
+    IFormerStates former, TimeProvider time)
 {
     /// <summary>Maximum keys per request.</summary>
     private const int Most = 1000;
@@ -28,35 +25,40 @@ internal sealed class ImportDesk(
     private static readonly MethodInfo ReadShared =
         typeof(ImportDesk).GetMethod(nameof(ReadSharedAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    private IEnumerable<Type> Classes => options.Value.Classes.Where(grain => !grain.IsAbstract && SourcesOf(grain).Any());
-
     /// <summary>The importable states and their grains.</summary>
     public ImportableStates List() => new(site.Site, former.Sites,
     [
-        .. from grain in Classes
+        .. from grain in sources.Classes
            let type = types.GetGrainType(grain).ToString()
-           from state in SourcesOf(grain)
+           from state in sources.Of(grain)
            orderby type, state.Name
            select new ImportableState(
                type, grain.Name, state.Name, state.Provider, state.StoredAs,
-               state.Storage is not null || Unlisted(grain, state) is not null),
+               state.Storage is not null || sources.Unlisted(state) is not null),
     ]);
 
     /// <summary>The keys of the grains that have state in this site's storages.</summary>
     /// <exception cref="InvalidRequestException">There are no such grains, or a storage cannot list them.</exception>
     public async IAsyncEnumerable<StoredKey> ListKeysAsync(string name, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (grain, keys) = (Find(name), new GrainKeys(Find(name)));
-        if (SourcesOf(grain).Select(state => Unlisted(grain, state)).FirstOrDefault(what => what is not null) is { } unlisted)
+        var keys = new GrainKeys(Find(name));
+        if (sources.Of(Find(name)).Select(sources.Unlisted).FirstOrDefault(what => what is not null) is { } unlisted)
             throw StoredKeys.Silent(unlisted);
-        foreach (var (_, provider, state, storage, _) in SourcesOf(grain))
-        {
-            if (storage is null) continue;
-            if (stored.DatabaseOf(storage, provider) is { } place) RequireAlone(grain, place, provider, state);
-            await foreach (var key in stored.ListAsync(
-                storage, new(provider, types.GetGrainType(grain), keys, state), cancellationToken))
-                if (keys.Show(key.Key) is { } shown) yield return key with { Key = shown };
-        }
+        foreach (var source in sources.Of(Find(name)))
+            await foreach (var key in sources.ListAsync(source, cancellationToken))
+                yield return key with { Key = keys.Show(key.Key)! };
+    }
+
+    /// <summary>Records an operator's word that all grains of a type are imported, so that new ones need this site no more.</summary>
+    /// <exception cref="ActiveActiveException">Nothing was recorded; safe to repeat.</exception>
+    public async Task<ImportableStates> CompleteAsync(string name)
+    {
+        ImportSource[] states = [.. sources.Of(Find(name))];
+        // What a replicated grain has imported here would be lost with this site.
+        if (states.Any(state => state.Attribute is ReplicatedStateAttribute) && !await Settling.WaitAsync(grains, time, Patience))
+            throw new SiteUnavailableException($"the imports of site {site.Site} have not reached all sites. Run it again.");
+        await own.ChangeAsync(import => states.Aggregate(import, (next, state) => next.With(state.Key, ImportRecord.Done)));
+        return List();
     }
 
     /// <summary>Makes grains import their former state.</summary>
@@ -66,7 +68,7 @@ internal sealed class ImportDesk(
         if (keys.Count > Most) throw new InvalidRequestException("keys", $"got {keys.Count} keys: send at most {Most} at once.");
         var (type, readable, began) = (types.GetGrainType(Find(name)), new GrainKeys(Find(name)), time.GetTimestamp());
         var (taken, empty, failed) = (0, 0, new ConcurrentBag<FailedImport>());
-        Source[] states = [.. SourcesOf(Find(name))];
+        ImportSource[] states = [.. sources.Of(Find(name))];
         RequestContext.Set(ImportedStates.Mark, true);
         await Parallel.ForEachAsync(
             keys, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken }, async (key, _) =>
@@ -85,15 +87,15 @@ internal sealed class ImportDesk(
         return new(taken, empty, [.. failed]);
     }
 
-    private async Task<bool> ImportAsync(GrainId grain, Source[] states, long began, CancellationToken cancellationToken)
+    private async Task<bool> ImportAsync(GrainId grain, ImportSource[] states, long began, CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                var isThere = Array.Exists(states, state => state.Type is null) && await grains.GetGrain<IImportExtension>(grain).Import();
-                foreach (var state in states.Where(state => state.Type is not null))
-                    isThere |= await (Task<bool>)ReadShared.MakeGenericMethod(state.Type!).Invoke(this, [state, grain])!;
+                var isThere = !Array.TrueForAll(states, IsPlain) && await grains.GetGrain<IImportExtension>(grain).Import();
+                foreach (var state in states.Where(IsPlain))
+                    isThere |= await (Task<bool>)ReadShared.MakeGenericMethod(state.Type).Invoke(this, [state, grain])!;
                 return isThere;
             }
             catch (Exception error)
@@ -105,39 +107,19 @@ internal sealed class ImportDesk(
         }
     }
 
-    /// <summary>Reading imports it, and none of the grain's code has to run.</summary>
-    private async Task<bool> ReadSharedAsync<T>(Source state, GrainId grain)
+    /// <summary>Whether reading imports it, so that none of the grain's code has to run.</summary>
+    private static bool IsPlain(ImportSource state) => state is { Kind: ImportKind.Declared, IsTransactional: false };
+
+    private async Task<bool> ReadSharedAsync<T>(ImportSource state, GrainId grain)
     {
         var read = new GrainState<T>();
         await services.GetRequiredKeyedService<IGrainStorage>(state.Provider).ReadStateAsync(state.Name, grain, read);
         return read.RecordExists;
     }
 
-    private IEnumerable<Source> SourcesOf(Type grain)
-    {
-        foreach (var (from, _) in ImportedParameters.Of(grain))
-            yield return new(
-                from.Name, from.ImportFrom!, from.ImportState ?? from.Name, providers.Named(from.ImportFrom!),
-                ImportedParameters.WasTransactional(grain, from.Name));
-        if (shared.Options.Import == SharingImport.None) yield break;
-        foreach (var state in providers.SharedOf(grain))
-            yield return new(state.Name, state.Provider, state.Name, providers.DurableOf(state.Provider), state.IsTransactional)
-            {
-                Type = state.IsTransactional || state.IsJournal || state.Name == SiteProviders.Undeclared ? null : state.Type,
-            };
-    }
-
-    /// <summary>What may have grains that the provider's list would leave out; null if nothing.</summary>
-    private string? Unlisted(Type grain, Source state) =>
-        state.Name == SiteProviders.Undeclared ? $"{grain.Name} makes states with a factory, which"
-        : state.IsTransactional && reader.TransactionalOf(state.Provider) is not null ? $"the transactional storage '{state.Provider}'"
-        : (state.Name != state.StoredAs || StateKinds.DeclaredBy(grain).Contains((state.Name, StateKinds.Replicated)))
-            && services.GetService<StateKinds>()?.WasShared(types.GetGrainType(grain), state.StoredAs) == true
-            ? $"'{state.StoredAs}' is imported from strong state, which" : null;
-
     private Type Find(string name)
     {
-        Type[] classes = [.. Classes];
+        Type[] classes = [.. sources.Classes];
         var found = Array.Find(classes, grain => types.GetGrainType(grain).ToString() == name)
             ?? FindByClassName(classes, name)
             ?? throw new InvalidRequestException("grain", classes.Length == 0
@@ -157,35 +139,17 @@ internal sealed class ImportDesk(
             $"several grain classes are called '{name}': name its grain type instead, one of "
             + $"{string.Join(", ", named.Select(types.GetGrainType))}.");
     }
-
-    /// <summary>Database rows record the state name, but not the grain type.</summary>
-    private void RequireAlone(Type grain, object place, string storage, string state)
-    {
-        var other = options.Value.Classes.FirstOrDefault(other => other != grain && !other.IsAbstract && StatesOf(other).Any(
-            its => its.State == state && place.Equals(stored.DatabaseOf(providers.Named(its.Storage), its.Storage))));
-        if (other is not null)
-            throw new InvalidRequestException("grain",
-                $"the database of '{storage}' cannot distinguish the '{state}' of {grain.Name} from that of {other.Name}: list the keys "
-                + "with --keys FILE, one per line.");
-    }
-
-    private static IEnumerable<(string Storage, string State)> StatesOf(Type grain) =>
-        ImportedParameters.Of(grain).Select(state => (state.From.ImportFrom!, state.From.ImportState ?? state.From.Name))
-            .Concat(DeclaredState.Of(grain).Select(state => (state.Provider, state.Name)));
-
-    /// <summary>A state, and where it is imported from.</summary>
-    private sealed record Source(string Name, string Provider, string StoredAs, IGrainStorage? Storage, bool IsTransactional)
-    {
-        /// <summary>Its class; null if it takes an activation to import it.</summary>
-        public Type? Type { get; init; }
-    }
 }
 
 /// <summary>What a site can import.</summary>
 /// <param name="Site">The site.</param>
 /// <param name="Sites">All sites that may have state.</param>
 /// <param name="States">The states.</param>
-internal sealed record ImportableStates(SiteId Site, IReadOnlyList<SiteId> Sites, IReadOnlyList<ImportableState> States);
+internal sealed record ImportableStates(SiteId Site, IReadOnlyList<SiteId> Sites, IReadOnlyList<ImportableState> States)
+{
+    /// <summary>Tells the command that this silo has <see cref="ImportDesk.CompleteAsync"/>.</summary>
+    public bool RecordsCompletion { get; } = true;
+}
 
 /// <summary>An importable state.</summary>
 /// <param name="Grain">Type of the grains.</param>

@@ -30,6 +30,11 @@ internal static class ImportHosting
         silo.Services.AddSingleton<SharingDigest>()
             .AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<SharingDigest>());
         silo.Services.AddSingleton<PeerInventories>().AddHostedService(provider => provider.GetRequiredService<PeerInventories>());
+        silo.Services.AddSingleton<PeerImports>().AddHostedService(provider => provider.GetRequiredService<PeerImports>());
+        silo.Services.AddSingleton<ImportSources>().AddSingleton<DatabaseMarks>().AddSingleton<OldDatabases>().AddSingleton<RowImports>();
+        silo.Services.AddSingleton<ImportNeeds>().AddSingleton<IConcernSource>(provider => provider.GetRequiredService<ImportNeeds>());
+        silo.Services.AddHostedService<BackgroundImport>();
+        silo.Services.AddSiteLinkHandler<OwnImport>(OwnImport.Name);
         silo.Services.AddSiteLinkHandler<SharedStateHandler>(SharedStateHandler.Name);
         silo.Services.AddSiteLinkHandler<SiteInventoryHandler>(SiteInventoryHandler.Name);
         silo.AddGrainExtension<IImportExtension, ImportExtension>();
@@ -94,6 +99,7 @@ internal static class ImportPages
         });
         import.MapPost("/{grain}", (string grain, string[] keys, ImportDesk desk, CancellationToken stop) =>
             desk.ImportAsync(grain, keys, stop));
+        import.MapPut("/{grain}/complete", (string grain, ImportDesk desk) => desk.CompleteAsync(grain));
     }
 
     public static async ValueTask<object?> TellFailureAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)

@@ -99,7 +99,7 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
                 ? throw new InvalidOperationException(
                     "it is in the middle of a transaction. "
                     + "Start the former application, read this grain in a transaction, and stop it again.")
-                : sequence > 0 ? new(value) : null;
+                : sequence > 0 ? new(value, $"{sequence}") : null;
     }
 
     private async Task<IGrainState<T>?> ReadStoredAsync<T>(IGrainStorage? storage, FormerState state)

@@ -11,13 +11,16 @@ using Orleans.Serialization.TypeSystem;
 namespace ActiveActive.Silo.Import;
 
 /// <summary>Finds what a provider stored before strong state stood in for it, in the sites that <c>Sharing:Import</c> names.</summary>
-internal sealed class SharedImports(IServiceProvider services, SharedGrains grains, SiteProviders providers, ProviderReader reader)
-    : IFormerStorage
+internal sealed class SharedImports(
+    IServiceProvider services, SharedGrains grains, SiteProviders providers, ProviderReader reader, OldDatabases databases) : IFormerStorage
 {
     // Resolved late: the link is built with its handlers, and much of the silo may depend on its storage.
     private ISiteLink Link => field ??= services.GetRequiredService<ISiteLink>();
 
     private PeerInventories Peers => field ??= services.GetRequiredService<PeerInventories>();
+
+    private IEnumerable<SiteId> Sites =>
+        services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Prepend(Link.Site);
 
     /// <inheritdoc/>
     public StorageForms FormsOf(string provider) => providers.FormsOf(provider);
@@ -29,22 +32,43 @@ internal sealed class SharedImports(IServiceProvider services, SharedGrains grai
     public bool IsDatabase(string provider) => providers.IsDatabase(provider);
 
     /// <inheritdoc/>
-    public async Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain)
+    public Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain) => ReadAsync<T>(new(provider, state, grain));
+
+    /// <inheritdoc/>
+    public async Task<bool> MayHaveAsync<T>(string provider, string state, GrainId grain)
     {
-        foreach (var site in services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Prepend(Link.Site))
-            if (await ReadAsync<T>(site, new(provider, state, grain)) is { } found) return found;
+        var former = new FormerState(provider, state, grain);
+        foreach (var site in Sites)
+            if (await IsAskedAsync(site, former) && (databases.IsAway(site, provider) || await AskAsync<T>(site, former) is not null))
+                return true;
+        return false;
+    }
+
+    /// <summary>What the first site has that has anything; null if none does.</summary>
+    /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    public async Task<IGrainState<T>?> ReadAsync<T>(FormerState state)
+    {
+        foreach (var site in Sites)
+            if (await ReadAsync<T>(site, state) is { } found) return found;
         return null;
     }
 
-    /// <summary>What one site has; null if nothing.</summary>
+    /// <summary>What one site has; null if nothing, or only what this site has too.</summary>
     /// <exception cref="SiteUnavailableException">That is not known now.</exception>
-    public async Task<IGrainState<T>?> ReadAsync<T>(SiteId site, FormerState state)
+    public async Task<IGrainState<T>?> ReadAsync<T>(SiteId site, FormerState state) =>
+        await IsAskedAsync(site, state) ? await databases.ReadAsync(site, state, asked => AskAsync<T>(site, asked)) : null;
+
+    private async ValueTask<bool> IsAskedAsync(SiteId site, FormerState state)
     {
-        if (grains.Options.Import == SharingImport.None) return null;
+        if (grains.Options.Import == SharingImport.None) return false;
+        if (site == Link.Site) return providers.Has(state.Provider, state.IsTransactional);
+        return grains.Options.Import == SharingImport.AnySite && services.GetService<ISiteList>()?.IsNeeded(site) != false
+            && !await databases.IsOwnAsync(site, state.Provider) && await Peers.MayHaveAsync(site, state);
+    }
+
+    private async Task<IGrainState<T>?> AskAsync<T>(SiteId site, FormerState state)
+    {
         if (site == Link.Site) return await reader.ReadAsync<T>(providers.DurableOf(state.Provider), state);
-        if (grains.Options.Import == SharingImport.OwnSite || services.GetService<ISiteList>()?.IsNeeded(site) == false
-            || !await Peers.MayHaveAsync(site, state))
-            return null;
         var request = new SharedStateRequest(state, NameOf<T>.Text);
         try
         {

@@ -62,16 +62,20 @@ internal sealed class SiteInventoryHandler(IServiceProvider services, SharedGrai
     private const int MostTypes = 10_000;
 
     private readonly Lock _gate = new();
-    private Task<byte[]>? _taking;
+    private Task<SiteInventory>? _taking;
 
     /// <inheritdoc/>
-    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
+    public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
+        response.Write((await TakeAsync(cancellationToken)).Encode());
+
+    /// <exception cref="SiteUnavailableException">It may still change.</exception>
+    public Task<SiteInventory> TakeAsync(CancellationToken cancellationToken)
     {
-        Task<byte[]>? taking;
+        Task<SiteInventory>? taking;
         // Taken once: no shared state gets a record afterwards. A large store may outlast several requests.
-        lock (_gate) taking = _taking = !AllShareAlike() ? null : _taking is { IsFaulted: false } ? _taking : TakeAsync();
+        lock (_gate) taking = _taking = !AllShareAlike() ? null : _taking is { IsFaulted: false } ? _taking : ListAsync();
         if (taking is null) throw new SiteUnavailableException("the silos of this site do not all share the same states yet.");
-        response.Write(await taking.WaitAsync(cancellationToken));
+        return taking.WaitAsync(cancellationToken);
     }
 
     private bool AllShareAlike()
@@ -84,13 +88,13 @@ internal sealed class SiteInventoryHandler(IServiceProvider services, SharedGrai
                 && manifest.Grains.Values.First().Properties.GetValueOrDefault(SharingDigest.Property) == digest.Value);
     }
 
-    private async Task<byte[]> TakeAsync()
+    private async Task<SiteInventory> ListAsync()
     {
         var names = services.GetRequiredService<StandIns>().Names
             .Concat(grains.Classes.SelectMany(DeclaredState.Of).Select(state => state.Provider));
         var inventory = new SiteInventory([.. names.Where(n => !providers.IsDatabase(n))], []);
         if (providers.Named(SiteProviders.Default) is not StrongGrainStorage) inventory.InStore.UnionWith(KeptPerSite());
-        if (!inventory.NoDatabases.Contains(SiteProviders.Default)) return inventory.Encode();
+        if (!inventory.NoDatabases.Contains(SiteProviders.Default)) return inventory;
         await foreach (var (record, _) in services.GetRequiredService<StoredKeys>().ListSiteStoreAsync("", ""))
         {
             var type = SiteInventory.TypeIn(record);
@@ -101,7 +105,7 @@ internal sealed class SiteInventoryHandler(IServiceProvider services, SharedGrai
             break;
         }
 
-        return inventory.Encode();
+        return inventory;
     }
 
     private IEnumerable<string> KeptPerSite()

@@ -15,6 +15,9 @@ internal sealed class SiteProviders(
     /// <summary>Stands for the names and providers of the states that a grain makes with a factory.</summary>
     public const string Undeclared = StateKinds.Undeclared;
 
+    /// <summary>The name of the state in which Orleans keeps a stream's subscriptions.</summary>
+    public const string Subscriptions = "PubSubRendezvousGrain";
+
     private readonly ConcurrentDictionary<string, StorageForms> _forms = new();
     private bool? _areShared;
 
@@ -38,6 +41,9 @@ internal sealed class SiteProviders(
     public IGrainStorage? Named(string provider) =>
         services.GetKeyedService<IGrainStorage>(provider) is { } storage ? StandInStorage.Behind(storage) : null;
 
+    /// <summary>The provider in which Orleans keeps the subscriptions of a stream provider.</summary>
+    public string SubscriptionsOf(string streams) => Named(streams) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : streams;
+
     /// <summary>What may have states from before they were shared. What memory storage had ended with the silos of that time.</summary>
     public IGrainStorage? DurableOf(string provider)
     {
@@ -55,6 +61,14 @@ internal sealed class SiteProviders(
     public bool IsDatabase(string provider) =>
         DurableOf(provider) is not (null or StateClassStorage) || reader.TransactionalOf(provider) is not null;
 
+    /// <summary>Whether a name is only another one for the site's store.</summary>
+    public bool IsSiteStore(string provider) =>
+        provider != Default && services.GetRequiredService<Registrations>().Storage.TryGetValue(provider, out var type) && type is null;
+
+    /// <summary>Those in which a factory's states are looked for.</summary>
+    public IEnumerable<string> OfFactories =>
+        services.GetRequiredService<StandIns>().Names.Except(grains.Options.KeepProviders).Where(name => !IsSiteStore(name));
+
     /// <summary>The states of a grain class that are in strong state in their provider's place.</summary>
     public IEnumerable<DeclaredState> SharedOf(Type grainClass) => StatesOf(grainClass).Where(state => IsShared(grainClass, state));
 
@@ -67,8 +81,12 @@ internal sealed class SiteProviders(
 
     private static IEnumerable<DeclaredState> StatesOf(Type grainClass) =>
         grainClass.IsAbstract || GrainSharing.IsOfRuntime(grainClass) ? []
-        : grainClass.GetConstructors().SelectMany(c => c.GetParameters()).Any(p => p.ParameterType == typeof(IPersistentStateFactory))
-            ? DeclaredState.Of(grainClass).Append(new(Undeclared, Undeclared, typeof(object))) : DeclaredState.Of(grainClass);
+        : MakesStates(grainClass) ? DeclaredState.Of(grainClass).Append(new(Undeclared, Undeclared, typeof(object)))
+        : DeclaredState.Of(grainClass);
+
+    /// <summary>Whether a grain class has states that cannot be seen, since a factory makes them.</summary>
+    public static bool MakesStates(Type grainClass) =>
+        grainClass.GetConstructors().SelectMany(c => c.GetParameters()).Any(p => p.ParameterType == typeof(IPersistentStateFactory));
 
     /// <summary>Providers have no common way to tell it, but keep it in a field, or in their options.</summary>
     public static IGrainStorageSerializer? SerializerOf(IGrainStorage? provider)

@@ -21,6 +21,29 @@ internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers
     public IAsyncEnumerable<StoredKey> ListSiteStoreAsync(string before, string after) =>
         site.ListAsync(before, after).Select(name => new StoredKey(name[before.Length..^after.Length]));
 
+    /// <summary>Whether a database has any state of this service; null if it cannot tell.</summary>
+    public async Task<bool?> HasStatesAsync(IGrainStorage storage, string name, CancellationToken cancellationToken)
+    {
+        var own = (storage as MovingStorage)?.Own ?? storage;
+        try
+        {
+            var asking = listers.Select(lister => lister.HasStatesAsync(own, name, cancellationToken)).FirstOrDefault(t => t is not null);
+            return asking is null ? null : await asking || (storage is MovingStorage && await HasSiteStatesAsync(cancellationToken));
+        }
+        catch (InvalidRequestException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether the site's store has any record of the application.</summary>
+    public ValueTask<bool> HasSiteStatesAsync(CancellationToken cancellationToken) =>
+        ListSiteStoreAsync("", "").AnyAsync(record => IsApplications(record.Key), cancellationToken);
+
+    /// <summary>Whether a name that begins with a grain's type is not one of the platform's.</summary>
+    public static bool IsApplications(string name) =>
+        !name.StartsWith("aa.", StringComparison.Ordinal) && !name.StartsWith(DatabaseMarks.Name, StringComparison.Ordinal);
+
     /// <inheritdoc cref="IKeyLister.DatabaseOf"/>
     public object? DatabaseOf(IGrainStorage? storage, string name) => listers
         .Select(lister => lister.DatabaseOf((storage as MovingStorage)?.Own ?? storage, name)).FirstOrDefault(place => place is not null);
@@ -33,11 +56,12 @@ internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers
         new("storage", $"{storage} cannot list its grains: list them with --keys FILE, one key per line.");
 
     /// <summary>Whether a storage has a lister that this silo lacks.</summary>
-    public static bool LacksPackage(IGrainStorage storage) =>
-        storage.GetType().Assembly.GetName().Name is "Orleans.Persistence.AdoNet" or "Orleans.Persistence.AzureStorage"
+    public static bool LacksPackage(Type storage) =>
+        storage.Assembly.GetName().Name is "Orleans.Persistence.AdoNet" or "Orleans.Persistence.AzureStorage"
         && !SiloPackages.Has(Packages.Import);
 
-    private static string Lacking(IGrainStorage storage) => LacksPackage(storage) ? $" without the package {Packages.Import}" : "";
+    private static string Lacking(IGrainStorage storage) =>
+        LacksPackage(storage.GetType()) ? $" without the package {Packages.Import}" : "";
 }
 
 /// <summary>Key of a grain that has state in a storage.</summary>

@@ -43,6 +43,16 @@ internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IService
             ]
             : [];
 
+    /// <summary>Which of those its provider uses; null if that is neither of Orleans' two.</summary>
+    public static Type? StoredTypeOf(Type grain, IServiceProvider services)
+    {
+        var name = grain.GetCustomAttribute<Orleans.Providers.LogConsistencyProviderAttribute>()?.ProviderName;
+        var journals = name is null
+            ? services.GetService<ILogViewAdaptorFactory>() : services.GetKeyedService<ILogViewAdaptorFactory>(name);
+        return (journals is StandInJournals || (journals, name) is (null, null)) && StoredTypesOf(grain).ToArray() is [var log, var latest]
+            ? journals is StandInJournals { KeepsEvents: true } ? log : latest : null;
+    }
+
     /// <inheritdoc/>
     public ILogViewAdaptor<TView, TEvent> MakeLogViewAdaptor<TView, TEvent>(
         ILogViewAdaptorHost<TView, TEvent> hostGrain, TView initialState, string grainTypeName, IGrainStorage? grainStorage,

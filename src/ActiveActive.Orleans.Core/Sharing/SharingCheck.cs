@@ -8,6 +8,8 @@ internal sealed class SharingCheck(
     SharedGrains grains, SiloSettings settings, Registrations registered, DefaultStorage storage, IServiceProvider services)
     : IConfigurationValidator
 {
+    private const int MostImportsPerSecond = 100_000;
+
     /// <inheritdoc/>
     public void ValidateConfiguration()
     {
@@ -25,7 +27,7 @@ internal sealed class SharingCheck(
         foreach (var name in registered.Streams.Where(name => options.Strong.Contains($"stream:{name}")))
             if (services.GetRequiredService<Streams.SharedStreams>().ObstacleOf(name) is { } obstacle)
                 yield return $"Sharing:Strong has 'stream:{name}'. {obstacle} Remove the name.";
-        known.UnionWith(registered.EventNames);
+        known.UnionWith(registered.EventNames.Concat(registered.Storage.Keys.Select(name => $"storage:{name}")));
         foreach (var name in options.Strong.Except(known))
             yield return Unknown("Strong", name, "grain class, or namespace or assembly of a grain class,", known);
         known.UnionWith(registered.LocalNames);
@@ -42,6 +44,9 @@ internal sealed class SharingCheck(
 
     private IEnumerable<string> OfProviders()
     {
+        if (grains.Options.ImportStatesPerSecond is (< 0 or > MostImportsPerSecond) and var budget)
+            yield return $"Sharing:ImportStatesPerSecond is {budget}: set it to 0 for no import in the background, "
+                + $"or up to {MostImportsPerSecond}.";
         var kept = grains.Options.KeepProviders;
         string[] known =
         [

@@ -43,6 +43,7 @@ public static class SharingHostingExtensions
             new ConfigureOptions<SharingOptions>(options =>
             {
                 (options.Default, options.Import) = (section.Default, section.Import);
+                options.ImportStatesPerSecond = section.ImportStatesPerSecond;
                 foreach (var name in section.Strong) options.Strong.Add(name);
                 foreach (var name in section.SiteLocal) options.SiteLocal.Add(name);
                 foreach (var name in section.KeepProviders) options.KeepProviders.Add(name);

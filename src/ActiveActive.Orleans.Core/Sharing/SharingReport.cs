@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Streams;
 using Orleans.Providers;
 using Orleans.Storage;
@@ -11,7 +12,8 @@ namespace ActiveActive.Silo;
 /// unnoticed otherwise: each site answers from its own copy. It needs no running silo.
 /// </summary>
 internal sealed partial class SharingReport(
-    SharedGrains grains, Registrations registered, SharedStreams streams, SiloSettings settings, ILogger<SharingReport> logger)
+    SharedGrains grains, Registrations registered, SharedStreams streams, SiloSettings settings, IServiceProvider services,
+    ILogger<SharingReport> logger)
 {
     private const string MissedEvents = "Events do not cross the sites or follow a shared grain, so a subscriber can miss them.";
 
@@ -66,17 +68,22 @@ internal sealed partial class SharingReport(
                 "storage", name, $"storage:{name}",
                 $"It is {(isMemory ? "memory storage" : "the site's store")}, so a grain that moves to the other site leaves its state "
                 + "behind. Remove it from Sharing:KeepProviders.");
+        Type[] users = [.. grains.Classes.Where(c => DeclaredState.Of(c).Any(s => s.Provider == name && grains.Of(c).Shares(s.Name)))];
+        var database = isMemory || provider is null ? null : new StorageReport(name, provider, users, grains, services);
         if (name == ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME)
-            return new("storage", name,
-                streams.Names.Count > 0 ? "shared streams only import from it" : "stream subscriptions are per site");
+            return streams.Names.Count == 0 ? new("storage", name, "stream subscriptions are per site")
+                : new("storage", name, "shared streams only import from it", database is { IsListed: false } ? database.OfImport() : null);
         if (!grains.SharesStorage) return new("storage", name, "per site");
-        return new("storage", name, "strong state for shared grains" + (isMemory ? SharingImport.None : Options.Import) switch
+        var imports = (isMemory ? SharingImport.None : Options.Import) switch
         {
-            SharingImport.AnySite when provider is null => "; imports site-local records, if a site's store has any",
-            SharingImport.AnySite => "; a new grain needs both sites, since either may have its old data (Sharing:Import=AnySite)",
-            SharingImport.OwnSite => "; imports from this site's provider (Sharing:Import=OwnSite)",
-            _ => "; imports nothing",
-        });
+            SharingImport.AnySite when provider is null => "imports site-local records, if a site's store has any",
+            SharingImport.AnySite => "imports from either site's provider (Sharing:Import=AnySite)",
+            SharingImport.OwnSite => "imports from this site's provider (Sharing:Import=OwnSite)",
+            _ => "imports nothing",
+        };
+        // A provider that no class names may be used by a factory.
+        var isUsed = users is not [] || grains.Classes.Any(grain => grains.Of(grain).SharesStorage && SiteProviders.MakesStates(grain));
+        return new("storage", name, $"strong state for shared grains; {imports}", isUsed ? database?.Warning : null);
     }
 
     private SharingEntry OfTransactionalStorage(string name) => Options.KeepProviders.Contains(name)

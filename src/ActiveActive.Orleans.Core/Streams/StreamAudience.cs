@@ -1,7 +1,6 @@
 using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Silo.Import;
-using Orleans.Providers;
 using Orleans.Streams;
 
 namespace ActiveActive.Silo.Streams;
@@ -69,8 +68,8 @@ internal sealed class StreamAudience(
     {
         if (provider.PubSub == StreamPubSubType.ImplicitOnly) return null;
         var state = new FormerState(
-            providers.Named(provider.Name) is null ? ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME : provider.Name,
-            "PubSubRendezvousGrain", GrainId.Create(StandInGrains.Rendezvous, stream.ToString()));
+            providers.SubscriptionsOf(provider.Name), SiteProviders.Subscriptions,
+            GrainId.Create(StandInGrains.Rendezvous, stream.ToString()));
         return await (Task<object?>)Read.MakeGenericMethod(StreamInternals.RendezvousState).Invoke(this, [state])! is { } found
             ? InEachSite(OrleansStreams.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
             : grains.Options.Import == SharingImport.AnySite && providers.IsDatabase(state.Provider) ? [] : null;
@@ -86,7 +85,7 @@ internal sealed class StreamAudience(
            select new Subscriber(one.SubscriptionId.Guid, one.Consumer, site, one.FilterData),
     ];
 
-    /// <summary>No bulk import covers subscriptions, so <see cref="SharingImport.None"/> cannot mean that they are all here.</summary>
+    /// <summary>No command imports subscriptions, so <see cref="SharingImport.None"/> cannot mean that they are all here.</summary>
     private async Task<object?> ReadAsync<T>(FormerState state) where T : class => (await (grains.Options.Import == SharingImport.None
         ? reader.ReadAsync<T>(providers.DurableOf(state.Provider), state)
         : former.ReadAsync<T>(state.Provider, state.Name, state.Grain)))?.State;

@@ -18,6 +18,9 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
     private const string Refused = "Nothing was written. Follow the remedies above, or give up that data: --partial.";
     private const string StaysPaused = "The application is paused: run this again to go on, or add --cancel to let it run.";
 
+    private const string Written = "Nothing was changed: plain Orleans may have written since the export, and that would be lost. Stay "
+        + "with it, and stop these silos; or move in again, with empty stores and an empty arbiter. To give its writes up, add --force.";
+
     /// <summary>Listing a site's store, or waiting for a slow database, can take this long.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
@@ -26,26 +29,33 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
     private readonly Option<bool> _plan = new("--plan") { Description = "only list what would be carried, and what cannot be" };
     private readonly Option<bool> _partial = new("--partial") { Description = "go on without what cannot be carried" };
     private readonly Option<bool> _cancel = new("--cancel")
-    { Description = "let the application run again; with --arbiter and no --silo, this needs no running silo" };
+    { Description = "let the application run again; with --force, --arbiter and no --silo, this needs no running silo" };
+    private readonly Option<bool> _force = new("--force")
+    { Description = "give up what plain Orleans may have written since an earlier export, also with --cancel" };
 
     public Command Build()
     {
         var command = new Command(
             "export", "Write shared state, journals and reminders back through the application's own providers, for plain Orleans. Stop "
-                + "all callers first. The application stays paused afterwards. Safe to interrupt and rerun. Exits 1 if anything was not "
-                + "carried, except what --partial leaves out.")
-        { _silos, _plan, _partial, _cancel };
+                + "all callers first. The application stays paused afterwards. Safe to interrupt and rerun, until plain Orleans has "
+                + "written: then it is refused. Exits 1 if anything was not carried, except what --partial leaves out.")
+        { _silos, _plan, _partial, _cancel, _force };
         command.SetAction(RunAsync);
         return command;
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken stop)
     {
-        var (screen, world, named) = (common.Screen(parsed), common.World(parsed), parsed.GetValue(_silos));
         var cancels = parsed.GetValue(_cancel);
         if (cancels && (parsed.GetValue(_plan) || parsed.GetValue(_partial)))
             throw new UsageException("--cancel ends an export: use it without --plan and --partial.");
-        if (cancels && named is null && access(parsed).KnowsArbiter) return await CancelAtArbiterAsync(parsed, stop).ConfigureAwait(false);
+        return await (cancels && parsed.GetValue(_silos) is null && access(parsed).KnowsArbiter
+            ? CancelAtArbiterAsync(parsed, stop) : RunAtSilosAsync(parsed, stop)).ConfigureAwait(false);
+    }
+
+    private async Task<int> RunAtSilosAsync(ParseResult parsed, CancellationToken stop)
+    {
+        var (screen, world, named) = (common.Screen(parsed), common.World(parsed), parsed.GetValue(_silos));
         var silos = named is null ? world.Silos() : WorldLocator.Urls(named, "--silo");
         var patience = common.Timeout(parsed) < Patience ? Patience : common.Timeout(parsed);
         var key = world.FollowKey(named is null ? null : "--silo");
@@ -54,7 +64,10 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
         try
         {
             var sites = await ExportingSites.FindAsync(clients, screen, stop).ConfigureAwait(false);
-            if (cancels)
+            if (sites.WasPaused && !parsed.GetValue(_force) && !parsed.GetValue(_plan)
+                && await sites.FindChangesAsync(stop).ConfigureAwait(false) is { HasFailed: true } changes)
+                return End(screen, changes, isFailure: true, Written, showsCarried: false);
+            if (parsed.GetValue(_cancel))
             {
                 await sites.ResumeAsync(stop).ConfigureAwait(false);
                 return Cancelled(screen);
@@ -149,7 +162,22 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
     private async Task<int> CancelAtArbiterAsync(ParseResult parsed, CancellationToken stop)
     {
         var arbiter = access(parsed).Connect(common.Timeout(parsed));
-        using (arbiter as IDisposable) await ExportPause.SetAsync(arbiter, ExportStage.Over, stop).ConfigureAwait(false);
+        using var connection = arbiter as IDisposable;
+        if (!parsed.GetValue(_force) && await ExportPause.ReadAsync(arbiter, stop).ConfigureAwait(false) is { Stage: ExportStage.Closed })
+        {
+            try
+            {
+                return await RunAtSilosAsync(parsed, stop).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is AdminException or UsageException)
+            {
+                throw new ConflictException(
+                    $"only the silos can tell whether plain Orleans has written since the export, and they were not reached: "
+                    + $"{error.Message} Name them with --silo. If it has not run, add --force.");
+            }
+        }
+
+        await ExportPause.SetAsync(arbiter, ExportStage.Over, stop).ConfigureAwait(false);
         return Cancelled(common.Screen(parsed));
     }
 }

@@ -81,6 +81,16 @@ internal sealed class ExportingSites
         return walk.Tally;
     }
 
+    /// <summary>Finds the rows that have changed since an earlier run of this pause wrote them, or that cannot be read now.</summary>
+    public async Task<ExportTally> FindChangesAsync(CancellationToken stop)
+    {
+        var changes = new ExportTally();
+        foreach (var line in (await WalkAsync("guard", "looking for writes of plain Orleans", stop).ConfigureAwait(false)).Lines)
+            if (line.Fate == ExportLine.Failed)
+                changes.Add(line.Site, line);
+        return changes;
+    }
+
     /// <summary>Has all of the application's grains save and deactivate, and keeps them so.</summary>
     /// <returns>What may have been lost because it was forced; null if nothing.</returns>
     /// <exception cref="ConflictException">It does not come to rest, and runs again.</exception>

@@ -36,13 +36,15 @@ internal sealed class ImportCommand(CommonOptions common)
     { Description = "write the keys that were not imported to this file, for a later run with --keys", HelpName = "FILE" };
     private readonly Option<string?> _without = new("--without")
     { Description = "a site that never ran the application and has no data", HelpName = "SITE" };
+    private readonly Option<bool> _complete = new("--complete")
+    { Description = "with --keys: no other grain of this type has old data, so new ones need no other site from now on" };
 
     public void AddTo(Command root)
     {
         var command = new Command(
             "import", "Import all grains of a type from their former Orleans storage (ImportFrom). Both sites must be running. Each grain "
                 + "imports once, so it is safe to interrupt and rerun. Exits 1 if any grain was not imported.")
-        { _grain, _silos, _keys, _rest, _without };
+        { _grain, _silos, _keys, _rest, _without, _complete };
         command.SetAction(RunAsync);
         root.Subcommands.Add(command);
     }
@@ -60,7 +62,8 @@ internal sealed class ImportCommand(CommonOptions common)
             var can = await Task.WhenAll(sites.Select(site => site.SendJsonAsync(HttpMethod.Get, "import", null, stop)))
                 .ConfigureAwait(false);
             if (parsed.GetValue(_grain) is not { } grain) return List(screen, can);
-            if (parsed.GetValue(_keys) is null) RequireAll(can, grain, parsed.GetValue(_without));
+            var isAll = parsed.GetValue(_keys) is null || parsed.GetValue(_complete);
+            if (isAll) RequireAll(can, grain, parsed.GetValue(_without));
             var (keys, unsure) = parsed.GetValue(_keys) is { } file
                 ? (ReadKeys(file), []) : await FindAsync(sites, grain, stop).ConfigureAwait(false);
             var import = new GrainImport(sites, grain, [.. keys.Chunk(Portion)]);
@@ -75,13 +78,21 @@ internal sealed class ImportCommand(CommonOptions common)
             if (parsed.GetValue(_rest) is { } rest)
                 await File.WriteAllLinesAsync(rest, import.Failed.Select(failed => failed.Key).Concat(unsure), stop).ConfigureAwait(false);
             Report(screen, grain, import, unsure, TimeProvider.System.GetElapsedTime(began));
-            return import.Failed.IsEmpty && unsure.Count == 0 ? ClientProgram.Ok : ClientProgram.Failed;
+            if (!import.Failed.IsEmpty || unsure.Count > 0) return ClientProgram.Failed;
+            if (isAll) await CompleteAsync(sites, can, grain, stop).ConfigureAwait(false);
+            screen.Line(isAll ? $"The import of {grain} is complete." : "If no other grain of this type has old data, add --complete.");
+            return ClientProgram.Ok;
         }
         finally
         {
             foreach (var site in sites) site.Dispose();
         }
     }
+
+    /// <summary>A silo of 0.2.0 keeps no such record.</summary>
+    private static Task<JsonElement[]> CompleteAsync(AdminClient[] sites, JsonElement[] described, string grain, CancellationToken stop) =>
+        Task.WhenAll(sites.Where((_, at) => described[at].TryGetProperty("recordsCompletion", out var _))
+            .Select(site => site.SendJsonAsync(HttpMethod.Put, $"import/{Uri.EscapeDataString(grain)}/complete", null, stop)));
 
     private static int List(Screen screen, JsonElement[] sites)
     {

@@ -13,6 +13,8 @@ public sealed class SharingReportTests
 {
     private const string Strong = "Default=Strong";
     private const string Local = "SiteLocal:0=ActiveActive.Tests.Sharing";
+    private const string Own = "the application's";
+    private const string Expiring = "Redis with an expiry";
 
     [Theory]
     [InlineData(typeof(InField), "", "its own grain", Local)]
@@ -20,7 +22,7 @@ public sealed class SharingReportTests
     [InlineData(typeof(PageWorker), "", "its own 'page'", Strong)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", Local)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", "KeepProviders:0=database")]
-    [InlineData(typeof(OneNameTwice), Strong, "'same' in 'pages' and 'database'", "KeepProviders:0=database")]
+    [InlineData(typeof(OneNameTwice), Strong + " Import=None", "'same' in 'pages' and 'database'", "KeepProviders:0=database")]
     [InlineData(typeof(Unprovided), Strong, "no storage provider 'absent'", Local)]
     [InlineData(typeof(Collecting), Strong, "Collecting stay in the site", "KeepProviders:0=Orleans.Journaling")]
     [InlineData(typeof(Declared), Strong + " KeepProviders:0=pages", "memory storage", "SiteLocal:0=storage:pages")]
@@ -34,7 +36,7 @@ public sealed class SharingReportTests
     [InlineData(typeof(MarkedLocal), Strong, "per site ([SiteLocal])")]
     [InlineData(typeof(LocalPage), "", "'page' is per site")]
     [InlineData(typeof(Placed), Strong, "[PreferLocalPlacement] no longer")]
-    [InlineData(typeof(Paying), Strong, "a new grain needs both sites")]
+    [InlineData(typeof(Paying), Strong, "imports nothing")]
     public async Task Grain_AsIntended_IsToldWithoutAWarning(Type grain, string settings, string expected)
     {
         var report = await ReadAsync(grain, settings);
@@ -42,6 +44,24 @@ public sealed class SharingReportTests
         Assert.Contains(report, entry => entry.How.Contains(expected, StringComparison.Ordinal));
         Assert.Empty(Warnings(report));
     }
+
+    [Theory]
+    [InlineData(Own, "are no longer written to it", "Import=None Strong:0=storage:own")]
+    [InlineData(Own, "new grains are refused while a site is lost", "KeepProviders:0=own")]
+    [InlineData(Expiring, "no longer expire by its EntryExpiry", "Strong:0=storage:own")]
+    public async Task Provider_ThatStrongStateCannotReplaceInAll_IsWarnedOfUntilASettingSaysSo(string kind, string warning, string remedy)
+    {
+        void Add(ISiloBuilder silo) => _ = kind == Own
+            ? silo.Services.AddKeyedSingleton<IGrainStorage, Merging.FormerStorage>("own")
+            : silo.AddRedisGrainStorage("own", options => options.EntryExpiry = TimeSpan.FromHours(1)).Services;
+
+        Assert.Contains(warning, Assert.Single(Warnings(await ReadAsync(typeof(InOwn), Strong, Add))), StringComparison.Ordinal);
+        Assert.Empty(Warnings(await ReadAsync(typeof(InOwn), $"{Strong} {remedy}", Add)));
+    }
+
+    [Fact]
+    public async Task Provider_ThatCanBeListed_NeedsNoSetting() =>
+        Assert.Empty(Warnings(await ReadAsync(typeof(InOwn), Strong, silo => silo.AddRedisGrainStorage("own"))));
 
     [Fact]
     public async Task StreamsAndGrainServices_UntilListed_AreWarnedOf()
@@ -121,6 +141,8 @@ public sealed class SharingReportTests
     private sealed record OneNameTwice(
         [PersistentState("same", Paged.Provider)] IPersistentState<Page> One,
         [PersistentState("same", "database")] IPersistentState<Page> Other);
+
+    private sealed record InOwn([PersistentState("page", "own")] IPersistentState<Page> Page);
 
     private sealed record Unprovided([PersistentState("page", "absent")] IPersistentState<Page> Page);
 

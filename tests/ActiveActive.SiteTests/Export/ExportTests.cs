@@ -8,7 +8,6 @@ using ActiveActive.Silo.Export;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Reminders;
 using ActiveActive.Tests.Sharing;
-using Orleans.Runtime.Hosting;
 using Orleans.Storage;
 using static ActiveActive.Tests.Export.MovingOut;
 
@@ -19,12 +18,12 @@ public sealed class ExportTests
 {
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(100);
 
-    private readonly Database _database = new();
+    private readonly MemoryDatabase _database = new();
 
     [Fact]
     public async Task Export_OfEveryKindOfData_GivesPlainOrleansAllThatWasAcknowledged()
     {
-        await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
+        await using var application = new MovingOut((silo, name) => MemoryDatabase.Add(silo, name, _ => _database));
 
         await application.RequireRoundTripAsync();
     }
@@ -32,9 +31,9 @@ public sealed class ExportTests
     [Fact]
     public async Task Export_WithDataThatCannotBeCarried_NamesItBeforeItWritesAndGoesOnOnlyIfTold()
     {
-        var ofB = new Database();
+        var ofB = new MemoryDatabase();
         await using var application = new MovingOut((silo, name) =>
-            Database.Add(silo, name, services => services.GetRequiredService<ISiteIdentity>().Site.Value == "a" ? _database : ofB));
+            MemoryDatabase.Add(silo, name, all => all.GetRequiredService<ISiteIdentity>().Site.Value == "a" ? _database : ofB));
         await application.MoveInAsync();
         var a = application.Sites.A.Grains;
         await IncrementAsync(a, "fine");
@@ -72,7 +71,7 @@ public sealed class ExportTests
     [Fact]
     public async Task Export_FailsHalfwayAndIsCancelledAfterTheRerun_WritesNothingTwiceAndBringsNothingBack()
     {
-        await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
+        await using var application = new MovingOut((silo, name) => MemoryDatabase.Add(silo, name, _ => _database));
         application.Options.Silos = 2;
         await application.MoveInAsync();
         var (a, b) = (application.Sites.A.Grains, application.Sites.B.Grains);
@@ -126,7 +125,7 @@ public sealed class ExportTests
     [Fact]
     public async Task Pause_ASiloStartsWithoutTheArbiter_HoldsUntilItIsCancelled()
     {
-        await using var application = new MovingOut((silo, name) => Database.Add(silo, name, _ => _database));
+        await using var application = new MovingOut((silo, name) => MemoryDatabase.Add(silo, name, _ => _database));
         await application.MoveInAsync();
         var (b, stop) = (application.Sites.B, TestContext.Current.CancellationToken);
         var a = application.Sites.A.Memory.Arbiter;
@@ -203,65 +202,6 @@ public sealed class ExportTests
 
         Assert.Equal<bool?>(isForced ? null : false, end);
         Assert.Equal((isForced, isForced), (drain.WasForced, drain.Stage == ExportStage.Closed));
-    }
-
-    /// <summary>Checks ETags, and keeps that of a cleared row, as Orleans' SQL provider does.</summary>
-    private sealed class Database
-    {
-        private readonly Dictionary<string, (int Version, BinaryData? Data)> _rows = [];
-        private IGrainStorageSerializer _json = null!;
-
-        /// <summary>Those of the application's states.</summary>
-        public int Writes { get; private set; }
-
-        public int TrialRows => _rows.Count(row => IsTrial(row.Key) && row.Value.Data is not null);
-
-        public int MostWrites { get; set; } = int.MaxValue;
-
-        public Func<string, GrainId, string> RowOf { get; set; } = (state, grain) => $"{grain}/{state}";
-
-        public static void Add(ISiloBuilder silo, string name, Func<IServiceProvider, Database> of) => silo.Services.AddGrainStorage(
-            name, (services, _) => new Provider(of(services), ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services)));
-
-        public T Read<T>(string row) => _rows[row].Data is { } data ? _json.Deserialize<T>(data)! : default!;
-
-        private static bool IsTrial(string row) => row.Contains(TableTrial.Mark, StringComparison.OrdinalIgnoreCase);
-
-        private sealed class Provider(Database database, IGrainStorageSerializer json) : IGrainStorage
-        {
-            public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
-            {
-                lock (database._rows)
-                {
-                    var (version, data) = database._rows.GetValueOrDefault(database.RowOf(stateName, grainId));
-                    grainState.State = data is null ? Activator.CreateInstance<T>() : json.Deserialize<T>(data)!;
-                    (grainState.ETag, grainState.RecordExists) = (version == 0 ? null : $"{version}", data is not null);
-                }
-
-                return Task.CompletedTask;
-            }
-
-            public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-                ReplaceAsync(database.RowOf(stateName, grainId), grainState, json.Serialize(grainState.State));
-
-            public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-                ReplaceAsync(database.RowOf(stateName, grainId), grainState, null);
-
-            private Task ReplaceAsync<T>(string row, IGrainState<T> state, BinaryData? data)
-            {
-                lock (database._rows)
-                {
-                    var version = database._rows.GetValueOrDefault(row).Version;
-                    if ($"{version}" != (state.ETag ?? "0")) throw new InconsistentStateException($"{row} has another ETag.");
-                    if (database.Writes >= database.MostWrites) throw new IOException("the disk is full.");
-                    if (!IsTrial(row)) database.Writes++;
-                    (database._rows[row], database._json) = ((version + 1, data), json);
-                    (state.ETag, state.RecordExists) = ($"{version + 1}", data is not null);
-                }
-
-                return Task.CompletedTask;
-            }
-        }
     }
 }
 

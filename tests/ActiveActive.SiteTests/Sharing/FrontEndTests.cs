@@ -16,7 +16,7 @@ public sealed class FrontEndTests
     public async Task ObserversReferencesAndTransactions_TheOwningSiteIsLost_GoOnWorking()
     {
         await using var sites = await SharedSites.StartAsync(("Silo:ResponseTimeout", $"{LastResort.Limit}"));
-        await using var app = await StartAsync(sites);
+        await using var app = await FrontEnds.StartAsync(sites);
         var (grains, reader) = (app.Services.GetRequiredService<IClusterClient>(), new BulletinReader());
         var client = app.Services.GetRequiredService<IMultiClusterClient>();
         var reference = grains.CreateObjectReference<IBulletinReader>(reader);
@@ -51,7 +51,7 @@ public sealed class FrontEndTests
     public async Task ServiceProvider_OfTheClusterClient_HasTheServicesOfOrleansAndOfTheApplication()
     {
         await using var sites = await SharedSites.StartAsync();
-        await using var app = await StartAsync(sites, client => client.AddBroadcastChannel("radio")
+        await using var app = await FrontEnds.StartAsync(sites, client => client.AddBroadcastChannel("radio")
             .Configure<Sheet>(sheet => sheet.Count = 7).Services.AddKeyedSingleton("key", "value").AddSingleton(new Pebble(7)));
         var client = app.Services.GetRequiredService<IClusterClient>();
         var services = client.ServiceProvider;
@@ -74,26 +74,5 @@ public sealed class FrontEndTests
         Assert.Equal([new(7)], services.GetServices<Pebble>());
         Assert.Null(services.GetService<BulletinReader>());
         Assert.Throws<NotSupportedException>(() => client.GetBroadcastChannelProvider("radio"));
-    }
-
-    internal static async Task<WebApplication> StartAsync(ScriptedSites sites, Action<IClientBuilder>? configure = null)
-    {
-        var builder = WebApplication.CreateSlimBuilder(
-        [
-            "--urls=http://127.0.0.1:0", "--Gateway:Site=a", "--Clusters:a=", "--Clusters:b=", "--Gateway:BusyLimit=1",
-            "--Gateway:ProbeTimeout=1m",
-        ]);
-        builder.Logging.ClearProviders();
-        builder.Services.AddActiveActiveClient(builder.Configuration, (site, client) =>
-        {
-            var silo = (site == sites.A.Id ? sites.A : sites.B).Services.GetRequiredService<ILocalSiloDetails>();
-            client.Configure<ClusterOptions>(o => o.ClusterId = silo.ClusterId).UseStaticClustering(silo.GatewayAddress.Endpoint);
-            configure?.Invoke(client);
-        });
-        var app = builder.Build();
-        await app.StartAsync();
-        foreach (var site in new[] { sites.A, sites.B })
-            await app.Services.GetRequiredService<IMultiClusterClient>().WaitForSiteAsync(site.Id, LastResort.Limit);
-        return app;
     }
 }

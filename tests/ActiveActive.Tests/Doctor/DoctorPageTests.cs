@@ -20,7 +20,7 @@ public sealed partial class DoctorPageTests
                 ["Orleans.Core/Checkups", "Orleans.Core/Shards", "Orleans.Core/Views", "Gateway/Admin/Doctor", "Gateway/Load",
                     "Abstractions/Diagnostics"]
             from file in Directory.GetFiles(Path.Combine(Repository.Root, "src", $"ActiveActive.{folder}"))
-            select File.ReadAllText(file));
+            select File.ReadAllText(file)) + Read("src/ActiveActive.Orleans.Core/Import/ImportNeeds.cs");
         // These stand for kinds that processes name themselves.
         var signs = Enum.GetValues<Sign>().Except([Sign.Concern, Sign.SiloAway, Sign.ArbiterSlow, Sign.HubFails]).Select(s => $"{s}");
         var known = Watches.ByInstrument.Values.Select(watch => watch.Kind).Concat(signs).Concat(All(KindInCode(), told));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Silo.Export;
 using ActiveActive.Silo.Import;
 using ActiveActive.Tests.Sharing;
 using Microsoft.Extensions.Options;
@@ -61,6 +62,23 @@ public sealed class StorageFormatTests
         "import-inventory", 1, new SiteInventory(["Default"], ["*", "cart", "user/cache"]).Encode(),
         bytes => JsonSerializer.Serialize(SiteInventory.Decode(bytes)),
         """{"NoDatabases":["Default"],"InStore":["*","cart","user/cache"]}""");
+
+    [Fact]
+    public void Progress_OfAnImport_IsAsCaptured()
+    {
+        var record = new ImportRecord { DueAt = 5, Digest = 6, Obstacle = "torn", Pass = new() { Cursor = 7, Rows = 8, Digest = 9 } };
+        var import = new SiteImport { HasLooked = true }.With("empty", ImportRecord.Done).With("db\ncart\nitems", record);
+        var mark = Guid.Parse("f81d4fae-7dec-11d0-a765-00a0c91e6bf6");
+        Capture.Holds("import-progress", 1, (import with { Marks = import.Marks.Add("db", mark) }).Encode(), Read, (true, mark, record));
+
+        static (bool, Guid, ImportRecord) Read(byte[] bytes) => SiteImport.Decode(bytes) is var read
+            ? (read.IsComplete("empty", GrainType.Create("any"), "any"), read.Marks["db"], read.Records["db\ncart\nitems"]) : default;
+    }
+
+    [Fact]
+    public void Part_OfAnExport_IsAsCaptured() => Capture.Holds(
+        "export-part", 1, new WrittenPart(7, IsWhole: true, [3, 5]).Encode(), bytes => JsonSerializer.Serialize(WrittenPart.Decode(bytes)),
+        """{"Pause":7,"IsWhole":true,"Unwritten":[3,5]}""");
 
     private static ServiceProvider CreateServices() => new ServiceCollection().AddSerializer().AddSingleton(services =>
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Silo.Export;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Journals;
 using ActiveActive.Silo.Streams;
@@ -27,6 +28,8 @@ internal static class StorageTargets
         },
         Codec("import-request", SamplesOf("import-request"), b => SharedStateRequest.Decode(b), r => r.Encode(), typeof(JsonException)),
         Codec("import-inventory", SamplesOf("import-inventory"), b => SiteInventory.Decode(b), i => i.Encode(), typeof(JsonException)),
+        Codec("import-progress", SamplesOf("import-progress"), b => SiteImport.Decode(b), i => i.Encode(), typeof(JsonException)),
+        Codec("export-part", SamplesOf("export-part"), b => WrittenPart.Decode(b), part => part.Encode(), typeof(JsonException)),
         new("paged-page", SamplesOf("paged-page"), b => LogPage.Decode(b), typeof(FormatException)),
         new("paged-head", SamplesOf("paged-head"), b => LogHead.Decode(b), typeof(FormatException)),
         new("paged-snapshot", SamplesOf("paged-snapshot"), b => JournalSnapshot.Decode(b), typeof(FormatException)),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Metadata;
@@ -11,9 +12,12 @@ namespace ActiveActive.Arbitration;
 /// The application's grains in this silo, for an <see cref="ExportPause"/>. They deactivate before the export, so that it has what they
 /// save then, and stay inactive after it, so that no timer, reminder or caller writes what it lacks. Thread-safe.
 /// </summary>
-internal sealed class PausedGrains(GrainClassMap classes, IServiceProvider services) : IConfigureGrainTypeComponents
+internal sealed partial class PausedGrains(IServiceProvider services, ILogger<PausedGrains> logger) : IConfigureGrainTypeComponents
 {
     private static readonly DeactivationReason Exporting = new(DeactivationReasonCode.RuntimeRequested, "its state is being exported");
+
+    /// <summary>How long a pause lets grains go on by one-way calls to themselves, as a chain of steps does.</summary>
+    private static readonly TimeSpan SelfCallsFor = TimeSpan.FromSeconds(10);
 
     /// <summary>Orleans locks an activation, and an object with both a lock and its own hash needs a sync block.</summary>
     private static readonly EqualityComparer<IGrainContext> ByIdentity =
@@ -22,6 +26,7 @@ internal sealed class PausedGrains(GrainClassMap classes, IServiceProvider servi
     private readonly ConcurrentDictionary<IGrainContext, Life> _active = new(ByIdentity);
     private long _begun;
     private volatile string? _last;
+    private volatile Drain? _drain;
 
     private enum Life
     {
@@ -36,7 +41,7 @@ internal sealed class PausedGrains(GrainClassMap classes, IServiceProvider servi
     /// <inheritdoc/>
     public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
     {
-        if (classes.TryGetGrainClass(grainType, out var found) && !GrainSharing.IsOfRuntime(found)
+        if (services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grainType, out var found) && !GrainSharing.IsOfRuntime(found)
             && shared.GetComponent<IGrainActivator>() is { } grains)
             shared.SetComponent<IGrainActivator>(new Activator(grains, this));
     }
@@ -47,11 +52,26 @@ internal sealed class PausedGrains(GrainClassMap classes, IServiceProvider servi
         await Engine.Locator.RefreshAsync().ConfigureAwait(false);
         // In this order: an activation that the count misses has seen the pause.
         var pause = Engine.Export.Known;
+        if (pause.Stage < ExportStage.Draining) _drain = null;
+        else _drain ??= new(Engine.Now);
         var active = _active.Keys;
         foreach (var grain in pause.Stage >= ExportStage.Draining ? active : [])
             if (_active.TryUpdate(grain, Life.AskedToLeave, Life.Running))
                 Engine.Pacer.Post(Pacer.Deactivations, () => grain.Scheduler.QueueAction(() => Deactivate(grain)));
         return new(pause, active.Count, Interlocked.Read(ref _begun), active.FirstOrDefault()?.GrainId.ToString() ?? _last);
+    }
+
+    /// <summary>
+    /// Whether a one-way call is dropped, because by it the running grain would keep itself active through the pause. Orleans drops it
+    /// too when its last silo stops.
+    /// </summary>
+    public bool KeepsItselfActive(StrongActivations activations, GrainId target)
+    {
+        if (_drain is not { } drain) return false;
+        if (!Engine.Export.IsOn) _drain = null;
+        if (_drain is null || Engine.Now - drain.Since < SelfCallsFor || activations.RunningContext?.GrainId != target) return false;
+        LogDropped(logger, target);
+        return true;
     }
 
     /// <summary>A tick waits for <c>OnActivateAsync</c> and for the calls that are queued, which deactivating at once would fail.</summary>
@@ -94,6 +114,11 @@ internal sealed class PausedGrains(GrainClassMap classes, IServiceProvider servi
 
         _active[context] = Life.Running;
     }
+
+    [LoggerMessage(1, LogLevel.Warning, "a one-way call of {Grain} to itself is dropped: it would keep the grain active during the export")]
+    private static partial void LogDropped(ILogger logger, GrainId grain);
+
+    private sealed record Drain(MonotonicTime Since);
 
     private sealed class Activator(IGrainActivator grains, PausedGrains all) : IGrainActivator
     {

@@ -86,12 +86,16 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         if (services.GetService<IStateKinds>() is { } kinds) await kinds.RequireSharedAsync(grain, state);
         var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
         var record = await records.ReadAsync(cell);
-        if (record.Bytes.IsEmpty && Former is not null
-            && await Runtime.Engine.Windows.ImportAsync(() => Former.ReadAsync<T>(provider, state, grain)) is { } found)
+        if (record.Bytes.IsEmpty && Former is not null && await ReadFormerAsync<T>(Former, state, grain) is { } found)
             record = await records.SeedAsync(cell, forms.Encode(found.State));
         own?.Records?.OnImported(state);
         return record;
     }
+
+    /// <summary>Only reads of the site's store take turns. The application's database gets as many at once as in Orleans.</summary>
+    private Task<IGrainState<T>?> ReadFormerAsync<T>(IFormerStorage former, string state, GrainId grain) => former.IsDatabase(provider)
+        ? former.ReadAsync<T>(provider, state, grain)
+        : Runtime.Engine.Windows.ImportAsync(() => former.ReadAsync<T>(provider, state, grain));
 
     private Task EncloseAsync(GrainId grain, Func<Envelope, Task> write)
     {
@@ -127,7 +131,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         {
             // An export may have left a row in a site that this one does not ask.
             if (Runtime.Engine.Export.HasBegun && Former?.IsDatabase(provider) == true) return true;
-            return Former is not null && (Former.IsUnread(provider) || await Former.ReadAsync<T>(provider, state, grain) is not null);
+            return Former is not null && (Former.IsUnread(provider) || await Former.MayHaveAsync<T>(provider, state, grain));
         }
         catch (ActiveActiveException)
         {

@@ -7,6 +7,10 @@ internal interface IFormerStorage
     /// <exception cref="SiteUnavailableException">That is not known now.</exception>
     Task<IGrainState<T>?> ReadAsync<T>(string provider, string state, GrainId grain);
 
+    /// <summary>Whether a state may be imported at any later time. A database that is away now may come back with it.</summary>
+    /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    Task<bool> MayHaveAsync<T>(string provider, string state, GrainId grain);
+
     /// <summary>Whether it is a database that this silo does not import from, as one with older settings still may.</summary>
     bool IsUnread(string provider);
 

@@ -13,7 +13,8 @@ namespace ActiveActive.Gateway.Admin.Drills;
 internal sealed partial class DrillDesk(
     DrillBoard board, DrillLibrary library, DrillHands hands, DrillFaults faults, GatewaySettings settings, GatewayFiles files,
     PolicyExchange exchange, AdminAddress address, IMultiClusterClient clusters, ITrafficControl traffic, AuditTrail audit,
-    DrillVerification verification, DrillCleanup cleanup, DrillMetrics metrics, TimeProvider time, ILogger<DrillDesk> logger)
+    DrillVerification verification, DrillNewKeys newKeys, DrillCleanup cleanup, DrillMetrics metrics, TimeProvider time,
+    ILogger<DrillDesk> logger)
     : IHostedService, IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -240,7 +241,7 @@ internal sealed partial class DrillDesk(
             await using var load = new DrillLoad(
                 clusters, Gateways(), new PeerHandler(files.Key, settings.Tls.Own, Connecting),
                 new DrillCallers(run.Id, await hands.IsReplicatedAsync(leaving), time), time);
-            var report = await new DrillExecution(plan, made, journal, load, hands, faults, verification, cleanup, traffic, time)
+            var report = await new DrillExecution(plan, made, journal, load, hands, faults, verification, newKeys, cleanup, traffic, time)
                 .RunAsync(leaving);
             if (report is not null) await FinishAsync(report, journal, leaving);
         }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using ActiveActive.Drills.Reports;
+using ActiveActive.Drills.Runs;
 using ActiveActive.Traffic;
 using ActiveActive.World;
 
@@ -8,7 +9,7 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <summary>Runs one drill: load, steps, restore, check, verification, cleanup, report.</summary>
 internal sealed class DrillExecution(
     DrillPlan plan, IReadOnlyList<DrillFault> faults, DrillJournal journal, DrillLoad load, DrillHands hands, DrillFaults maker,
-    DrillVerification verification, DrillCleanup cleanup, ITrafficControl traffic, TimeProvider time)
+    DrillVerification verification, DrillNewKeys newKeys, DrillCleanup cleanup, ITrafficControl traffic, TimeProvider time)
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(10);
@@ -22,6 +23,7 @@ internal sealed class DrillExecution(
     /// <summary>Active faults, each with its timer's cancellation.</summary>
     private readonly List<(DrillFault Fault, CancellationTokenSource Ended)> _active = [];
     private readonly List<Task> _timers = [];
+    private readonly List<DrillVerdict> _verdicts = [];
     private long? _firstFault;
     private long? _lastEnd;
     private TimeSpan? _noticed;
@@ -70,8 +72,13 @@ internal sealed class DrillExecution(
         await Task.WhenAll(_timers);
         if (!isPutBack) return null;
         var report = Begin(isAborted ? DrillOutcome.Aborted : _failure.Length > 0 ? DrillOutcome.Failed : DrillOutcome.Passed);
-        return await new DrillEnding(report, journal, load, verification, cleanup, time)
-            .RunAsync(run => DrillJudge.Judge(run, plan.Objectives, _noticed, _whole), leaving);
+        return await new DrillEnding(report, journal, load, verification, cleanup, time).RunAsync(Judge, leaving);
+    }
+
+    private (IReadOnlyList<DrillFigure>, IReadOnlyList<DrillVerdict>) Judge(RecordedRun run)
+    {
+        var (figures, verdicts) = DrillJudge.Judge(run, plan.Objectives, _noticed, _whole);
+        return (figures, [.. verdicts, .. _verdicts]);
     }
 
     private async Task DoAsync(DrillStep step, CancellationToken stop)
@@ -96,6 +103,7 @@ internal sealed class DrillExecution(
                 break;
             case UntilStep { Condition: DrillCondition.Served } until:
                 await UntilAsync("all callers to be served", until.Within, Served(time.GetTimestamp()), stop);
+                if (await newKeys.TouchAsync(ActiveFaults(), stop) is { } verdict) _verdicts.Add(verdict);
                 break;
             case UntilStep until:
                 await UntilWholeAsync(until.Within, stop);
@@ -133,6 +141,11 @@ internal sealed class DrillExecution(
         var ended = new CancellationTokenSource();
         lock (_active) _active.Add((fault, ended));
         _timers.Add(EndInTimeAsync(fault, ended.Token));
+    }
+
+    private DrillFault[] ActiveFaults()
+    {
+        lock (_active) return [.. _active.Select(active => active.Fault)];
     }
 
     /// <summary>Takes the active faults and stops their timers.</summary>

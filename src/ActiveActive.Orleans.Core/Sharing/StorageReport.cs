@@ -1,0 +1,86 @@
+using System.Reflection;
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
+using Microsoft.Extensions.Options;
+
+namespace ActiveActive.Silo;
+
+/// <summary>What the <see cref="SharingReport"/> warns of where strong state stands in for a database of the application.</summary>
+/// <param name="name">The provider's name.</param>
+/// <param name="provider">Its class, or only its interface.</param>
+/// <param name="users">The grain classes that declare shared states in it.</param>
+/// <param name="grains">The application's classes.</param>
+/// <param name="services">The silo's.</param>
+internal sealed class StorageReport(string name, Type provider, Type[] users, SharedGrains grains, IServiceProvider services)
+{
+    /// <summary>The settings by which Orleans' providers let states expire: Redis', and DynamoDB's.</summary>
+    private static readonly string[] Expiries = ["EntryExpiry", "TimeToLive"];
+
+    private static readonly MethodInfo ReadOptions =
+        typeof(StorageReport).GetMethod(nameof(OptionsOf), BindingFlags.Instance | BindingFlags.NonPublic)!;
+
+    /// <summary>Whether its rows can be listed, by the name of its class.</summary>
+    public bool IsListed => provider.Name switch
+    {
+        "RedisGrainStorage" => SiloPackages.Has(Packages.Redis),
+        "AdoNetGrainStorage" or "AzureBlobGrainStorage" or "AzureTableGrainStorage" => SiloPackages.Has(Packages.Import),
+        _ => false,
+    };
+
+    private string Setting => $"storage:{name}";
+
+    /// <summary>What is wrong with it as a provider of grains' states; null if nothing.</summary>
+    public string? Warning => string.Join(' ', new[] { OfImport(), OfWrites() }.OfType<string>()) is { Length: > 0 } all ? all : null;
+
+    /// <summary>Why new grains may need every site for good; null if that ends by itself.</summary>
+    public string? OfImport()
+    {
+        Type[] hidden = [.. users.Where(grain => grain.ContainsGenericParameters).Union(grains.Classes.Where(MakesSharedStates))];
+        if (grains.Options.Import != SharingImport.AnySite || (IsListed && hidden is [])) return null;
+        var why = IsListed ? $"The rows of {NamesOf(hidden)} cannot be listed"
+            : StoredKeys.LacksPackage(provider) ? $"Its rows cannot be listed without the package {Packages.Import}"
+            : "Its rows cannot be listed";
+        return $"{why}, so unless the sites prove to have one database, new grains are refused while a site is lost. Set "
+            + "Sharing:Import=OwnSite if each site reaches all old data, or None if there is none.";
+    }
+
+    private static string NamesOf(Type[] classes) => string.Join(", ", classes.Select(grain => grain.Name).Order(StringComparer.Ordinal));
+
+    private bool MakesSharedStates(Type grain) => grains.Of(grain).SharesStorage && SiteProviders.MakesStates(grain);
+
+    private string? OfWrites()
+    {
+        if (grains.Options.Strong.Contains(Setting)) return null;
+        var whose = users is [] ? "shared grains" : NamesOf(users);
+        var loss = FindExpiry() is { } expiry ? $"The states of {whose} no longer expire by its {expiry}."
+            : OrleansRegistrations.IsOrleans(provider.Assembly) ? null
+            : $"The states of {whose} are no longer written to it, so whatever else reads its tables sees old data, and whatever else "
+                + "it does, such as encrypting, ends.";
+        return loss is null ? null
+            : $"{loss} To keep it, give both sites one database and add '{name}' to Sharing:KeepProviders. If this is intended, add "
+                + $"'{Setting}' to Sharing:Strong.";
+    }
+
+    private string? FindExpiry() => !OrleansRegistrations.IsOrleans(provider.Assembly) ? null : (
+        from options in provider.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(p => p.ParameterType)
+        from expiry in Expiries.Select(options.GetProperty)
+        where expiry?.GetValue(ReadOptions.MakeGenericMethod(options).Invoke(this, null)) is not null
+        select expiry.Name).FirstOrDefault();
+
+    /// <summary>Not through Orleans' own later steps, which would build the serializer and with it much of the silo.</summary>
+    private T OptionsOf<T>() where T : class, new()
+    {
+        var options = new T();
+        try
+        {
+            foreach (var step in services.GetServices<IConfigureOptions<T>>().OfType<IConfigureNamedOptions<T>>())
+                step.Configure(name, options);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // A step may need a connection, which a check does not have. The silo reports it again as it starts.
+        }
+
+        return options;
+    }
+}
