@@ -15,6 +15,8 @@ internal sealed class LinkServer : IHostedService, IDisposable
     private readonly IHostedLifecycleService _link;
     private readonly ServiceProvider? _calls;
     private readonly OwnServer? _server;
+    private readonly Lock _gate = new();
+    private Task? _started;
 
     private LinkServer(IServiceProvider services)
     {
@@ -29,14 +31,13 @@ internal sealed class LinkServer : IHostedService, IDisposable
     public static void AddTo(IServiceCollection services)
     {
         foreach (var part in services.Where(IsForApplicationsServer).ToArray()) services.Remove(part);
-        services.AddHostedService(provider => new LinkServer(provider));
+        services.AddSingleton(provider => new LinkServer(provider)).AddHostedService(provider => provider.GetRequiredService<LinkServer>());
     }
 
-    public async Task StartAsync(CancellationToken cancellationToken)
+    /// <summary>Safe to call again: <see cref="EarlyCalls"/> may need the link while the silo is still starting.</summary>
+    public Task StartAsync(CancellationToken cancellationToken)
     {
-        if (_server is not null) await _server.StartAsync(cancellationToken);
-        // By itself it would dial only once the application has started.
-        await _link.StartedAsync(cancellationToken);
+        lock (_gate) return _started ??= OpenAsync(cancellationToken);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => _server?.StopAsync(cancellationToken) ?? Task.CompletedTask;
@@ -49,6 +50,13 @@ internal sealed class LinkServer : IHostedService, IDisposable
 
     private static bool IsForApplicationsServer(ServiceDescriptor service) =>
         service.RegisteredClass() == typeof(LinkListener) || service.RegisteredClass() == typeof(LinkListenerFilter);
+
+    private async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        if (_server is not null) await _server.StartAsync(cancellationToken);
+        // By itself it would dial only once the application has started.
+        await _link.StartedAsync(cancellationToken);
+    }
 
     /// <summary>In the application's container, its gRPC interceptors and options would apply to the link too.</summary>
     private static ServiceProvider BuildCalls(IServiceProvider application)

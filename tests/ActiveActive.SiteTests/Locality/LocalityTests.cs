@@ -20,7 +20,7 @@ public sealed class LocalityTests
             ("Strong:Groups", "2"), ("Strong:SiteGrace", "00:03:00"), ("Strong:Affinity", "prefix:/"));
         await sites.HandOverAsync();
         await sites.OwnerAsync();
-        await using var frontEnd = await FrontEndTests.StartAsync(sites);
+        await using var frontEnd = await FrontEnds.StartAsync(sites);
         var (grains, served) = (frontEnd.Services.GetRequiredService<IClusterClient>(), new List<(string Site, int Attempts)>());
 
         for (var customer = 0; customer < Customers; customer++)

@@ -119,7 +119,7 @@ public sealed class CallSourceTests(CallSourceTests.Fixture fixture) : IClassFix
     public async Task Events_ToAFrontEnd_ComeFromASystemTarget()
     {
         var sources = new ConcurrentQueue<string>();
-        await using var app = await FrontEndTests.StartAsync(fixture.Sites, client => client.AddMemoryStreams("news")
+        await using var app = await FrontEnds.StartAsync(fixture.Sites, client => client.AddMemoryStreams("news")
             .AddIncomingGrainCallFilter(call =>
             {
                 sources.Enqueue($"{Describe(call.SourceId)}{string.Concat(RequestContext.Keys)}");

@@ -56,25 +56,35 @@ public sealed class WaitingTests
     }
 
     [Fact]
-    public async Task Pacer_SenderHasYetToTakeItsTurn_HoldsUpOnlyItsOwnCalls()
+    public async Task Pacer_SenderGoesOnComputing_StartsItsCallMeanwhile()
     {
-        var (pacer, busy, other) = (new Pacer(), GrainId.Create("sender", "busy"), GrainId.Create("sender", "other"));
         var turns = new TaskFactory(new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
-        using var isFree = new ManualResetEventSlim();
-        var inLine = new TaskCompletionSource<Task<int>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = turns.StartNew(() =>
+        using var hasStarted = new ManualResetEventSlim();
+
+        var wasStarted = await turns.StartNew(() =>
         {
-            inLine.SetResult(pacer.StartAsync(busy, () => 1));
-            isFree.Wait(LastResort.Limit);
+            _ = new Pacer().StartAsync(GrainId.Create("sender", "busy"), () => Signal(hasStarted));
+            return hasStarted.Wait(LastResort.Limit);
         });
-        var call = await inLine.Task;
 
-        await Until.TrueAsync("another sender to be let through", () => pacer.TryStart(other));
-        Assert.False(pacer.TryStart(busy));
+        Assert.True(wasStarted);
 
-        isFree.Set();
-        Assert.Equal(1, await call);
-        Assert.True(pacer.TryStart(busy));
+        static bool Signal(ManualResetEventSlim started)
+        {
+            started.Set();
+            return true;
+        }
+    }
+
+    [Fact]
+    public async Task Pacer_CallIsStarting_LetsNoLaterOneOvertakeIt()
+    {
+        var pacer = new Pacer();
+
+        var isOvertaken = await pacer.StartAsync(GrainId.Create("sender", "busy"), pacer.TryStart);
+
+        Assert.False(isOvertaken);
+        await Until.TrueAsync("the next call to be let through", pacer.TryStart);
     }
 
     [Theory]

@@ -24,6 +24,9 @@ internal readonly record struct ArrivedCall(
 
     public bool AlwaysInterleaves => (Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0;
 
+    /// <summary>Who has made it in this site. Orleans names the silo for a call that has had to wait for its turn.</summary>
+    public GrainId? Sender { get; private init; }
+
     /// <summary>Takes its marks from the request context: they are not meant for the calls that the grain makes.</summary>
     public static ArrivedCall Receive(IIncomingGrainCallContext context, IRequest request)
     {
@@ -32,7 +35,10 @@ internal readonly record struct ArrivedCall(
         var caller = (request.Options & InvokeMethodOptions.OneWay) != 0 && resent != Awaited ? Caller.Nobody
             : stays ? Caller.Router
             : CallSource.IsInSilo(context.SourceId) ? Caller.Silo : Caller.Client;
-        return new(context, request, caller, resent, CallCycles.Receive());
+        return new(context, request, caller, resent, CallCycles.Receive())
+        {
+            Sender = stays || resent != 0 ? context.SourceId : CallSource.Of(context),
+        };
     }
 
     public CallFacts ReadFacts() => new(Context.TargetId, Caller)
@@ -41,6 +47,6 @@ internal readonly record struct ArrivedCall(
         IsOfProtocol = TransactionCalls.IsOfProtocol(Request),
         IsToParticipant = Request.GetTarget() is ITransactionParticipant,
         AlwaysInterleaves = AlwaysInterleaves,
-        IsFromItself = Context.SourceId == Context.TargetId,
+        IsFromItself = Sender == Context.TargetId,
     };
 }

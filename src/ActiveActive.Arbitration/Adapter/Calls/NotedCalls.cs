@@ -14,7 +14,8 @@ namespace ActiveActive.Arbitration;
 /// possible cycle (<see cref="CallCycles"/>), or work that a handover lets finish (<see cref="WorkAge"/>).
 /// </summary>
 /// <remarks>A call that is none of these costs a few lookups; an outgoing call filter would allocate.</remarks>
-internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations activations) : IGrainReferenceRuntime
+internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations activations, StartGate gate, PausedGrains? paused)
+    : IGrainReferenceRuntime
 {
     /// <summary>The key of Orleans' runtime without outgoing filters. Those run around all of ours.</summary>
     public const string Unfiltered = "aa.unfiltered";
@@ -23,7 +24,8 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     public static IGrainReferenceRuntime Around(IGrainReferenceRuntime calls, IServiceProvider services)
     {
         var activations = services.GetRequiredService<StrongActivations>();
-        return FilteredCalls.Around(new NotedCalls(calls, activations), services, () => activations.RunningContext);
+        var noted = new NotedCalls(calls, activations, services.GetRequiredService<StartGate>(), services.GetService<PausedGrains>());
+        return FilteredCalls.Around(noted, services, () => activations.RunningContext);
     }
 
     /// <summary>
@@ -41,18 +43,20 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     }
 
     /// <inheritdoc/>
-    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
-    {
-        using var source = ReplaceSource(reference);
-        return SenderOf(reference, request) is { } sender
-            ? SendAsync<T>(sender, reference, request, options) : calls.InvokeMethodAsync<T>(reference, request, options);
-    }
+    public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+        gate.WaitOf(reference, request) is { } started
+            ? new(CallAfterAsync<T>(started, reference, request, options)) : CallAsync<T>(reference, request, options);
 
     /// <inheritdoc/>
     public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        var isOneWay = (options & InvokeMethodOptions.OneWay) != 0;
+        if (isOneWay && paused?.KeepsItselfActive(activations, reference.GrainId) == true) return ValueTask.CompletedTask;
+        if (gate.WaitOf(reference, request) is { } started)
+            return new(isOneWay
+                ? NotifyAfterAsync(started, reference, request, options) : CallAfterAsync<object>(started, reference, request, options));
         using var source = ReplaceSource(reference);
-        if ((options & InvokeMethodOptions.OneWay) != 0)
+        if (isOneWay)
             using (BeginOneWay(request)) return calls.InvokeMethodAsync(reference, request, options);
 
         return SenderOf(reference, request) is { } sender
@@ -63,9 +67,9 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     /// <inheritdoc/>
     public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        using var source = ReplaceSource(reference);
-        using var own = BeginOneWay(request);
-        calls.InvokeMethod(reference, request, options);
+        if (paused?.KeepsItselfActive(activations, reference.GrainId) == true) return;
+        if (gate.WaitOf(reference, request) is { } started) NotifyAfterAsync(started, reference, request, options).Ignore();
+        else Notify(reference, request, options);
     }
 
     /// <inheritdoc/>
@@ -90,6 +94,32 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         WorkAge.Forget();
         OwnLocks.Forget();
         return before;
+    }
+
+    private ValueTask<T?> CallAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        using var source = ReplaceSource(reference);
+        return SenderOf(reference, request) is { } sender
+            ? SendAsync<T>(sender, reference, request, options) : calls.InvokeMethodAsync<T>(reference, request, options);
+    }
+
+    private void Notify(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        using var source = ReplaceSource(reference);
+        using var own = BeginOneWay(request);
+        calls.InvokeMethod(reference, request, options);
+    }
+
+    private async Task<T?> CallAfterAsync<T>(Task started, GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        await started.WaitAsync(request.GetCancellationToken());
+        return await CallAsync<T>(reference, request, options);
+    }
+
+    private async Task NotifyAfterAsync(Task started, GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        await started;
+        Notify(reference, request, options);
     }
 
     /// <returns>Null if there is nothing to note.</returns>

@@ -34,10 +34,10 @@ internal sealed class RedirectedCalls(
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
+        if (Runtime.Engine.Pacer.TryStart() || TransactionCalls.HoldsLocks(request))
+            return CallAsync<T>(OriginOf(reference), reference, request, options);
         var sender = StrongGroups.IsNotForwarded(reference.GrainId) ? default : Contexts.GrainContext?.GrainId ?? default;
-        return Runtime.Engine.Pacer.TryStart(sender) || TransactionCalls.HoldsLocks(request)
-            ? CallAsync<T>(reference, request, options)
-            : new(CallInTurnAsync<T>(sender, reference, request, options));
+        return new(CallInTurnAsync<T>(sender, reference, request, options));
     }
 
     /// <inheritdoc/>
@@ -51,31 +51,36 @@ internal sealed class RedirectedCalls(
     /// <inheritdoc/>
     public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
 
+    /// <summary>It leaves outside its sender's turns, which may go on for long: in Orleans a call does not wait for them.</summary>
     private Task<T?> CallInTurnAsync<T>(GrainId sender, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         var (engine, limit) = (Runtime.Engine, LimitOf(request));
-        var began = engine.Now;
+        var (began, origin) = (engine.Now, OriginOf(reference));
         return engine.Pacer.StartAsync(sender, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
-            ? CallAsync<T>(reference, request, options).AsTask()
+            ? CallAsync<T>(origin, reference, request, options).AsTask()
             : throw WaitingWork.Refusal(
                 $"silo {engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();
     }
 
+    private Origin OriginOf(GrainReference reference) =>
+        new(CallSource.Of(reference.GrainId, Contexts), Contexts.GrainContext?.GrainId.IsClient() == false);
+
     /// <remarks>Not pooled: most proxies need a task, and this way the state machine is that task.</remarks>
-    private async ValueTask<T?> CallAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    private async ValueTask<T?> CallAsync<T>(Origin origin, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        if ((options & InvokeMethodOptions.OneWay) == 0 && !WorkAge.IsNoted && Contexts.GrainContext?.GrainId.IsClient() == false)
-            WorkAge.NoteGrain();
+        if ((options & InvokeMethodOptions.OneWay) == 0 && !WorkAge.IsNoted && origin.IsGrain) WorkAge.NoteGrain();
         var arguments = Arguments(request);
-        var source = CallSource.Of(reference.GrainId, Contexts);
+        var source = origin.Source;
         if (Runtime.Engine.StalledPeers.HasStalls && (options & InvokeMethodOptions.OneWay) == 0)
             await Runtime.Engine.StalledPeers.WhenResolved(Runtime.GroupOf(reference.GrainId))
                 .WaitAsync(LimitOf(request), Runtime.Engine.Clock, request.GetCancellationToken());
         try
         {
-            if ((DirectCalls.MayTake(request) || Runtime.Stop.HasLeft)
-                && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer)
-                return (T?)answer.Result;
+            if (DirectCalls.MayTake(request) || Runtime.Stop.HasLeft)
+            {
+                CallSource.Restore(reference.GrainId, source, Contexts);
+                if (await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer) return (T?)answer.Result;
+            }
 
             CallSource.Restore(reference.GrainId, source, Contexts);
             CallCycles.Send(reference.GrainId);
@@ -175,4 +180,7 @@ internal sealed class RedirectedCalls(
     {
         for (var i = 0; i < arguments?.Length; i++) request.SetArgument(i, arguments[i]!);
     }
+
+    /// <summary>What is known of a call only in its sender's turn.</summary>
+    private readonly record struct Origin(GrainId? Source, bool IsGrain);
 }

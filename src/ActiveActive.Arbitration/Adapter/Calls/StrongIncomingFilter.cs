@@ -12,12 +12,13 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class StrongIncomingFilter(
     StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog,
-    CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
+    CallCrossings crossings, SharedManagement management, FarReads? farReads = null) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (activations.Of(context.TargetContext) is not { } activation) return context.Invoke();
+        if (activations.Of(context.TargetContext) is not { } activation)
+            return context.Grain is IManagementGrain ? management.InvokeAsync(context) : context.Invoke();
         activation.HasStarted = true;
         if (context.Request is not IRequest request) return TickAsync(context, activation);
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
@@ -25,7 +26,7 @@ internal sealed class StrongIncomingFilter(
         var isOpen = activation is { Group.IsLeaving: false, IsInDoubt: false, IsReady: true };
         if (!isOpen || activation.Cycles is not null || ArrivedCall.IsMarked)
             return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request, isOpen);
-        crossings.Count(context.SourceId, context.TargetId, hasCrossed: false);
+        crossings.Count(CallSource.Of(context), context.TargetId, hasCrossed: false);
         var call = context.Invoke();
         return call.IsCompleted ? call : CountAsync(call, activation);
     }
@@ -67,7 +68,7 @@ internal sealed class StrongIncomingFilter(
 
         var ruling = isOpen && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside or RulingKind.Forward)
-            crossings.Count(context.SourceId, context.TargetId, hasCrossed: ruling == RulingKind.Forward);
+            crossings.Count(call.Sender, context.TargetId, hasCrossed: ruling == RulingKind.Forward);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside) await RunAsync(context, activation, isAwaited: ruling == RulingKind.Serve);
     }
 

@@ -58,6 +58,7 @@ public static class StrongStateHostingExtensions
         services.AddSiteLinkHandler<CopyReadHandler>(CopyReadHandler.Name);
         services.AddSiteLinkHandler<GroupRequestHandler>(GroupRequestHandler.Name);
         services.AddSiteLinkHandler<StrongCallHandler>(StrongCallHandler.Name);
+        services.AddSiteLinkHandler<SharedManagement>(SharedManagement.Name);
         services.AddSiteLinkHandler<OwnerGossip>(OwnerGossip.Name);
         services.AddGrainService<OwnerGossipService>();
         services.AddSiteLinkHandler<ReminderCalls>(ReminderCalls.Name);
@@ -151,6 +152,7 @@ public static class StrongStateHostingExtensions
     {
         OrleansMembers.Verify(typeof(SiloInternals));
         var services = builder.Services.AddSingleton<StrongActivations>().AddSingleton<IConfigureGrainTypeComponents, ActivationBoundary>();
+        services.AddSingleton<StartGate>();
         NotedCalls.MakeReferences(services.AddKeyedSingleton(NotedCalls.Unfiltered, (silo, _) => OrleansRegistrations.CallsWith(silo)));
         ApplicationBoundary.Arrange(builder.AddIncomingGrainCallFilter<ApplicationBoundary>().Services);
         return builder;

@@ -27,11 +27,6 @@ internal sealed class Pacer : IThreadPoolWorkItem
     private readonly Queue<GrainId> _turns = [];
     private readonly Queue<TaskCompletionSource> _deactivations = [];
     private readonly Queue<TaskCompletionSource> _redirected = [];
-
-    /// <summary>By a hash of the sender: those that share a place only wait more often.</summary>
-    private readonly int[] _waitingBySender = new int[1024];
-
-    private volatile bool _hasLines;
     private volatile int _allowed = PerRound;
     private long _queuedAt;
     private int _started;
@@ -52,23 +47,15 @@ internal sealed class Pacer : IThreadPoolWorkItem
     /// <summary>Whether a piece may start at once. If not, it goes through <see cref="StartAsync{T}"/>.</summary>
     public bool TryStart() => Waiting == 0 && TryCount();
 
-    /// <summary>The same for a piece that need only keep its own sender's order.</summary>
-    /// <remarks>
-    /// Under a steady load some grain has always been given its turn and not yet taken it. If that held up the others, every call would
-    /// queue, from the first full round on.
-    /// </remarks>
-    public bool TryStart(GrainId sender) => !_hasLines && Volatile.Read(ref WaitingOf(sender)) == 0 && TryCount();
-
-    /// <summary>Starts a piece when its turn has come, in its grain's turns if it has any.</summary>
+    /// <summary>Starts a piece when its turn has come, on the thread pool.</summary>
     public Task<T> StartAsync<T>(GrainId sender, Func<T> start)
     {
         // Its continuation runs within the round, which keeps a sender's order.
         var turn = new TaskCompletionSource();
-        var started = StartInTurnAsync(sender, turn.Task, start);
+        var started = StartInTurnAsync(turn.Task, start);
         lock (_gate)
         {
             LineOf(sender).Enqueue(turn);
-            _hasLines = true;
             QueueRound();
         }
 
@@ -95,29 +82,25 @@ internal sealed class Pacer : IThreadPoolWorkItem
         for (var i = 0; i < _allowed && Next() is { } turn; i++) turn.SetResult();
         lock (_gate)
         {
-            (_isQueued, _started, _hasLines) = (false, 0, _turns.Count + _deactivations.Count + _redirected.Count > 0);
-            if (_hasLines) QueueRound();
+            (_isQueued, _started) = (false, 0);
+            if (_turns.Count + _deactivations.Count + _redirected.Count > 0) QueueRound();
         }
     }
 
     /// <summary>It counts as waiting until it has started, or its sender's next piece could overtake it.</summary>
-    private async Task<T> StartInTurnAsync<T>(GrainId sender, Task turn, Func<T> start)
+    private async Task<T> StartInTurnAsync<T>(Task turn, Func<T> start)
     {
         Interlocked.Increment(ref _waiting);
-        Interlocked.Increment(ref WaitingOf(sender));
         try
         {
-            await turn.ConfigureAwait(TaskScheduler.Current != TaskScheduler.Default);
+            await turn.ConfigureAwait(false);
             return start();
         }
         finally
         {
-            Interlocked.Decrement(ref WaitingOf(sender));
             Interlocked.Decrement(ref _waiting);
         }
     }
-
-    private ref int WaitingOf(GrainId sender) => ref _waitingBySender[sender.GetUniformHashCode() % _waitingBySender.Length];
 
     private bool TryCount()
     {

@@ -39,8 +39,8 @@ internal sealed class StoreWindows(StrongStateOptions options, WaitingWork bound
 
     public int WaitingReads => _reads.Sum(store => store.Waiting) + _imports.Waiting;
 
-    /// <summary>Looks in its turn for what a provider stored before. Every new grain does.</summary>
-    /// <remarks>A slow one makes way after a while: the provider may be calling a grain that waits here.</remarks>
+    /// <summary>Looks in its turn for what the site's store had before it was shared. Every new grain does.</summary>
+    /// <remarks>A slow one makes way after a while: it may be waiting for another site.</remarks>
     /// <exception cref="OverloadedException">See <see cref="Window.EnterAsync"/>.</exception>
     public async Task<T> ImportAsync<T>(Func<Task<T>> read)
     {
