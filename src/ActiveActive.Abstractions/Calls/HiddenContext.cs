@@ -6,6 +6,9 @@ namespace ActiveActive;
 /// </summary>
 internal static class HiddenContext
 {
+    /// <summary>Marks a call of the management grain that asks about the caller's site alone.</summary>
+    public const string OwnSiteOnly = "aa.strong.own-site";
+
     private static readonly AsyncLocal<KeyValuePair<string, object>[]?> Ambient = new();
 
     public static bool HasAny => Ambient.Value is not null;

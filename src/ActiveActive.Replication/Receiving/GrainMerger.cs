@@ -121,6 +121,8 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
     private async Task<bool> IsActiveAsync(string state)
     {
         if (runtime.Directory.Find(grain, state) is { } here) return here.IsActive;
+        // A grain may have strong state too, and then run in another site.
+        RequestContext.Set(HiddenContext.OwnSiteOnly, true);
         try
         {
             return await runtime.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(runtime.Grains.GetGrain(id)) is not null;

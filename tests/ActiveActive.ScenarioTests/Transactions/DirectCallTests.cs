@@ -22,7 +22,8 @@ public sealed class DirectCallTests
         Assert.Equal(3, await TransferAsync(a, ann, bob, 7, bank.IdAt(b)));
 
         Assert.Equal((3, 7), await BalancesAsync(a, ann, bob));
-        var here = await a.Grains.GetGrain<IManagementGrain>(0).GetDetailedGrainStatistics();
+        var silo = a.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var here = await a.Grains.GetGrain<IManagementGrain>(0).GetDetailedGrainStatistics(types: null, [silo]);
         Assert.DoesNotContain(here, found => found.GrainId.Key.ToString() == ann || found.GrainId.Key.ToString() == bob);
     }
 

@@ -40,6 +40,8 @@ internal sealed class ApplicationBoundary(IServiceProvider services) : IIncoming
     {
         var source = CallSource.Take(context);
         HiddenContext.Hide();
+        if (context.Grain is IManagementGrain && services.GetService<SharedManagement>() is { } management)
+            return RunAsync(context, source, management.IsOwnCall ? [] : [.. Later, management]);
         var hasTheirs = Later.Length > LaterOurs.Length || context.Grain is IIncomingGrainCallFilter;
         if (!hasTheirs) return context.Invoke();
         if (context.Grain is StrongRelay || OwnCalls.Includes(context.Request))

@@ -11,7 +11,8 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 /// <remarks>The services of grain calls are resolved late: they need the link, which needs its handlers.</remarks>
 internal sealed class SharedManagement(
-    IServiceProvider services, Serializer<ManagementRequest> requests, Serializer<ManagementAnswer> answers) : ISiteLinkHandler
+    IServiceProvider services, Serializer<ManagementRequest> requests, Serializer<ManagementAnswer> answers)
+    : ISiteLinkHandler, IIncomingGrainCallFilter
 {
     /// <summary>Name on the site link.</summary>
     public const string Name = "strong.management";
@@ -24,6 +25,9 @@ internal sealed class SharedManagement(
     /// <summary>Marks this silo's own calls, which pass the application's filters by. No client can know it.</summary>
     private readonly Guid _ownCall = Guid.NewGuid();
 
+    /// <summary>Whether the current call answers another site, whose filters have passed it.</summary>
+    public bool IsOwnCall => HiddenContext.Get(OwnCallKey) is Guid mark && mark == _ownCall;
+
     private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
 
     private SharedGrains Grains => field ??= services.GetRequiredService<SharedGrains>();
@@ -32,13 +36,11 @@ internal sealed class SharedManagement(
     private IEnumerable<SiteId> OtherOwners =>
         Enumerable.Range(0, Runtime.Groups).Select(group => OtherOwnerOf(new(group))).OfType<SiteId>().Distinct();
 
-    /// <summary>Runs a call that has come to the management grain.</summary>
-    public Task InvokeAsync(IIncomingGrainCallContext call)
-    {
-        if (RequestContext.Get(OwnCallKey) is Guid mark && mark == _ownCall) return RunUnfilteredAsync(call);
-        return RequestOf(call) is { } request && Grains.Classes.Any(grain => Grains.Of(grain).Activations == GrainActivations.Single)
-            ? RunInAllSitesAsync(call, request) : call.Invoke();
-    }
+    /// <summary>The last filter of the management grain, so that the application's may refuse a call, and see its whole result.</summary>
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        RequestOf(context) is { } request && HiddenContext.Get(HiddenContext.OwnSiteOnly) is null
+        && Grains.Classes.Any(grain => Grains.Of(grain).Activations == GrainActivations.Single)
+            ? RunInAllSitesAsync(context, request) : context.Invoke();
 
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
@@ -47,12 +49,6 @@ internal sealed class SharedManagement(
         var management = services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0);
         RequestContext.Set(OwnCallKey, _ownCall);
         response.Write(answers.SerializeToArray(await AnswerAsync(management, asked, cancellationToken)));
-    }
-
-    private static async Task RunUnfilteredAsync(IIncomingGrainCallContext call)
-    {
-        RequestContext.Remove(OwnCallKey);
-        call.Response = await call.Request.Invoke();
     }
 
     /// <returns>Null for a call about silos, or about the grains of some.</returns>
@@ -69,17 +65,18 @@ internal sealed class SharedManagement(
             _ => null,
         };
 
-    /// <summary>The application's filters run first, and may refuse it.</summary>
+    /// <summary>At the same time, as Orleans asks its silos: a grain that another calls as it is collected must stay.</summary>
     private async Task RunInAllSitesAsync(IIncomingGrainCallContext call, ManagementRequest request)
     {
-        await call.Invoke();
         var sites = request.Verb switch
         {
             ManagementVerb.Collect or ManagementVerb.Describe => OtherOwners,
             ManagementVerb.List => Runtime.IsStrong(new(request.Type, default)) ? OtherOwners : [],
             _ => Runtime.IsStrong(request.Grain) && OtherOwnerOf(Runtime.GroupOf(request.Grain)) is { } owner ? [owner] : [],
         };
-        var others = (await Task.WhenAll(sites.Select(site => AskAllAsync(site, request)))).SelectMany(parts => parts).ToArray();
+        var asking = Task.WhenAll(sites.Select(site => AskAllAsync(site, request)));
+        await Task.WhenAll(call.Invoke(), asking);
+        var others = (await asking).SelectMany(parts => parts).ToArray();
         if (others is [] || request.Verb is ManagementVerb.Collect or ManagementVerb.Deactivate) return;
         call.Result = call.Result switch
         {

@@ -12,13 +12,12 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class StrongIncomingFilter(
     StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog,
-    CallCrossings crossings, SharedManagement management, FarReads? farReads = null) : IIncomingGrainCallFilter
+    CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (activations.Of(context.TargetContext) is not { } activation)
-            return context.Grain is IManagementGrain ? management.InvokeAsync(context) : context.Invoke();
+        if (activations.Of(context.TargetContext) is not { } activation) return context.Invoke();
         activation.HasStarted = true;
         if (context.Request is not IRequest request) return TickAsync(context, activation);
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
