@@ -29,8 +29,11 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
 
     private string Setting => $"storage:{name}";
 
+    /// <summary>An application's own factory may show only Orleans' interface.</summary>
+    private bool IsOfOrleans => provider.IsClass && OrleansRegistrations.IsOrleans(provider.Assembly);
+
     /// <summary>What is wrong with it as a provider of grains' states; null if nothing.</summary>
-    public string? Warning => string.Join(' ', new[] { OfImport(), OfWrites() }.OfType<string>()) is { Length: > 0 } all ? all : null;
+    public string? Warning => string.Join(' ', new[] { OfWrites(), OfImport() }.OfType<string>()) is { Length: > 0 } all ? all : null;
 
     /// <summary>Why new grains may need every site for good; null if that ends by itself.</summary>
     public string? OfImport()
@@ -53,7 +56,7 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
         if (grains.Options.Strong.Contains(Setting)) return null;
         var whose = users is [] ? "shared grains" : NamesOf(users);
         var loss = FindExpiry() is { } expiry ? $"The states of {whose} no longer expire by its {expiry}."
-            : OrleansRegistrations.IsOrleans(provider.Assembly) ? null
+            : IsOfOrleans ? null
             : $"The states of {whose} are no longer written to it, so whatever else reads its tables sees old data, and whatever else "
                 + "it does, such as encrypting, ends.";
         return loss is null ? null
@@ -61,7 +64,7 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
                 + $"'{Setting}' to Sharing:Strong.";
     }
 
-    private string? FindExpiry() => !OrleansRegistrations.IsOrleans(provider.Assembly) ? null : (
+    private string? FindExpiry() => !IsOfOrleans ? null : (
         from options in provider.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(p => p.ParameterType)
         from expiry in Expiries.Select(options.GetProperty)
         where expiry?.GetValue(ReadOptions.MakeGenericMethod(options).Invoke(this, null)) is not null

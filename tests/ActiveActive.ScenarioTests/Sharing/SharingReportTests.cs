@@ -14,6 +14,7 @@ public sealed class SharingReportTests
     private const string Strong = "Default=Strong";
     private const string Local = "SiteLocal:0=ActiveActive.Tests.Sharing";
     private const string Own = "the application's";
+    private const string Made = "made by the application's factory";
     private const string Expiring = "Redis with an expiry";
 
     [Theory]
@@ -22,7 +23,7 @@ public sealed class SharingReportTests
     [InlineData(typeof(PageWorker), "", "its own 'page'", Strong)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", Local)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", "KeepProviders:0=database")]
-    [InlineData(typeof(OneNameTwice), Strong + " Import=None", "'same' in 'pages' and 'database'", "KeepProviders:0=database")]
+    [InlineData(typeof(OneNameTwice), Strong + " Import=None Strong:0=storage:database", "'same' in 'pages' and 'database'", "KeepProviders:0=database")]
     [InlineData(typeof(Unprovided), Strong, "no storage provider 'absent'", Local)]
     [InlineData(typeof(Collecting), Strong, "Collecting stay in the site", "KeepProviders:0=Orleans.Journaling")]
     [InlineData(typeof(Declared), Strong + " KeepProviders:0=pages", "memory storage", "SiteLocal:0=storage:pages")]
@@ -47,13 +48,17 @@ public sealed class SharingReportTests
 
     [Theory]
     [InlineData(Own, "are no longer written to it", "Import=None Strong:0=storage:own")]
+    [InlineData(Made, "are no longer written to it", "Import=None Strong:0=storage:own")]
     [InlineData(Own, "new grains are refused while a site is lost", "KeepProviders:0=own")]
     [InlineData(Expiring, "no longer expire by its EntryExpiry", "Strong:0=storage:own")]
     public async Task Provider_ThatStrongStateCannotReplaceInAll_IsWarnedOfUntilASettingSaysSo(string kind, string warning, string remedy)
     {
-        void Add(ISiloBuilder silo) => _ = kind == Own
-            ? silo.Services.AddKeyedSingleton<IGrainStorage, Merging.FormerStorage>("own")
-            : silo.AddRedisGrainStorage("own", options => options.EntryExpiry = TimeSpan.FromHours(1)).Services;
+        void Add(ISiloBuilder silo) => _ = kind switch
+        {
+            Own => silo.Services.AddKeyedSingleton<IGrainStorage, Merging.FormerStorage>("own"),
+            Made => silo.Services.AddKeyedSingleton<IGrainStorage>("own", (_, _) => throw new InvalidOperationException("it connects.")),
+            _ => silo.AddRedisGrainStorage("own", options => options.EntryExpiry = TimeSpan.FromHours(1)).Services,
+        };
 
         Assert.Contains(warning, Assert.Single(Warnings(await ReadAsync(typeof(InOwn), Strong, Add))), StringComparison.Ordinal);
         Assert.Empty(Warnings(await ReadAsync(typeof(InOwn), $"{Strong} {remedy}", Add)));
