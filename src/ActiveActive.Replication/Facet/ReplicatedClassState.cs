@@ -71,6 +71,9 @@ internal sealed class ReplicatedClassState<T>(
     /// <inheritdoc cref="Stored" path="/exception"/>
     public bool IsThere => MergedClass.IsThere(Stored);
 
+    /// <summary>Why the old data of a site that came later is not imported yet; null if it is.</summary>
+    public SiteUnavailableException? PutOff { get; private set; }
+
     /// <inheritdoc/>
     public Task<bool> ApplyAsync(
         Func<T, MutationContext, T> mutation, ReplicatedWrite write = default, CancellationToken cancellationToken = default)
@@ -118,6 +121,11 @@ internal sealed class ReplicatedClassState<T>(
         try
         {
             await SeedAsync(former, from);
+        }
+        catch (SiteUnavailableException error) when (former.Sites.Any(site => MergedClass.IsImported(merged.Value, site)))
+        {
+            // The grain has run without the missing site before that came, and the next activation asks again.
+            PutOff = error;
         }
         catch (ActiveActiveException error)
         {

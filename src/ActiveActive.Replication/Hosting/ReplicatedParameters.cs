@@ -195,7 +195,7 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
     private static void Import<T>(ReplicatedClassState<T> state, IGrainContext context, IImportedState from) where T : class
     {
         var services = context.ActivationServices;
-        ImportedStates.Note(context, () => state.IsThere);
+        ImportedStates.Note(context, () => state.PutOff is { } reason ? throw reason : state.IsThere);
         // After the state is read, and before the grain's activation callback.
         context.ObservableLifecycle.Subscribe(
             nameof(ReplicatedClassState<>), GrainLifecycleStage.SetupState + 1,

@@ -67,6 +67,22 @@ public sealed class LateSiteImportTests
         static GrainState<VisitCount> Row(int count) => new(new() { Count = count });
     }
 
+    [Fact]
+    public async Task ReplicatedState_WasImportedBeforeASiteCame_IsServedWhileThatSiteIsLost()
+    {
+        _release = typeof(ReplicatedVisits);
+        await using var sites = await TestSites.StartAsync(["b", "c"], later: ["a"], Configure, Options(), Stop);
+        await VisitAsync(sites["b"]);
+        await AddSiteAsync(sites);
+
+        await sites["a"].KillAsync();
+
+        Assert.Equal(2, await VisitAsync(sites["b"]));
+        await Assert.ThrowsAsync<SiteUnavailableException>(() => VisitAsync(sites["b"], "new"));
+        var import = sites["b"].Grains.GetGrain<IImportExtension>(GrainId.Create(OneType, "x"));
+        await Assert.ThrowsAsync<SiteUnavailableException>(import.Import);
+    }
+
     private static Task<int> VisitAsync(TestSite site, string key = "x") =>
         site.Grains.GetGrain<IVisits>(GrainId.Create(OneType, key)).AddAsync();
 
