@@ -53,7 +53,7 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
             }
             catch (ActiveActiveException error)
             {
-                if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
+                if (held.IsClosed) throw engine.Locator.Redirect(held.Group);
                 if (!IsSilent(member.Site)) LogSilent(logger, member.Site, error.Message);
                 _silentAt[member.Site] = engine.Now;
             }

@@ -168,7 +168,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         lock (engine.Gate)
         {
             var isCurrent = held.EndLoad(name, load);
-            if (held.IsClosed) throw engine.Locator.Refusal(held.Group);
+            if (held.IsClosed) throw engine.Locator.Redirect(held.Group);
             if (!isCurrent) return Use(held, name);
             held.AddCell(cell);
             if (finding == Finding.PresumedNew) held.Presumed.Add(name);
@@ -203,7 +203,7 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         StoredCell own;
         try
         {
-            own = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Refusal(held.Group);
+            own = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Redirect(held.Group);
         }
         catch (FormatException)
         {
