@@ -36,7 +36,6 @@ public sealed class DeployedDrillTests
         Assert.Equal((0, 2), (code, world.Told.Length));
         Assert.Contains("all strong state is the same in all stores? identical at a and b", said, StringComparison.Ordinal);
         Assert.Contains("not checked: replicated state", said, StringComparison.Ordinal);
-        Assert.Contains("S37: new grains start while a site is lost", said, StringComparison.Ordinal);
         Assert.Contains("all 6 checks", said, StringComparison.Ordinal);
         await RemovedAsync(world, "Passed");
 

@@ -23,7 +23,9 @@ public sealed class SharingReportTests
     [InlineData(typeof(PageWorker), "", "its own 'page'", Strong)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", Local)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", "KeepProviders:0=database")]
-    [InlineData(typeof(OneNameTwice), Strong + " Import=None Strong:0=storage:database", "'same' in 'pages' and 'database'", "KeepProviders:0=database")]
+    [InlineData(
+        typeof(OneNameTwice), Strong + " Import=None Strong:0=storage:database", "'same' in 'pages' and 'database'",
+        "KeepProviders:0=database")]
     [InlineData(typeof(Unprovided), Strong, "no storage provider 'absent'", Local)]
     [InlineData(typeof(Collecting), Strong, "Collecting stay in the site", "KeepProviders:0=Orleans.Journaling")]
     [InlineData(typeof(Declared), Strong + " KeepProviders:0=pages", "memory storage", "SiteLocal:0=storage:pages")]

@@ -30,7 +30,7 @@ public sealed class PostgresAsRentedTests() : StoreServerTests(new PostgresProce
     public async Task Server_SetUpToLoseOrMixWrites_IsRefusedByName()
     {
         await UseAsync(Postgres.ConnectionString);
-        await Postgres.ExecuteAsync("UPDATE aa_test.format SET version = 1000, oldest = 3");
+        await Postgres.ExecuteAsync("UPDATE aa_test.format SET version = 1000, oldest = 1000");
         Assert.Contains("has version 1000", await RefusalAsync(Postgres.ConnectionString), StringComparison.Ordinal);
 
         Postgres.Settings.Add("fsync=off");
