@@ -45,7 +45,7 @@ internal sealed class ImportDesk(
         if (sources.Of(Find(name)).Select(sources.Unlisted).FirstOrDefault(what => what is not null) is { } unlisted)
             throw StoredKeys.Silent(unlisted);
         foreach (var source in sources.Of(Find(name)))
-            await foreach (var key in sources.ListAsync(source, cancellationToken))
+            await foreach (var key in sources.ListAsync(source, isUnattended: false, cancellationToken))
                 yield return key with { Key = keys.Show(key.Key)! };
     }
 

@@ -45,12 +45,16 @@ internal sealed class ImportSources(
     }
 
     /// <summary>The keys of a source's rows in this site's provider, as Orleans writes them.</summary>
+    /// <param name="source">The source.</param>
+    /// <param name="isUnattended">Whether any two SQL providers count as one table, since no operator vouches for them.</param>
+    /// <param name="cancellationToken">Ends the listing.</param>
     /// <exception cref="InvalidRequestException">They cannot be listed, or may be another class's.</exception>
-    public async IAsyncEnumerable<StoredKey> ListAsync(ImportSource source, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<StoredKey> ListAsync(
+        ImportSource source, bool isUnattended, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (Unlisted(source) is { } unlisted) throw StoredKeys.Silent(unlisted);
         if (source.Storage is null) yield break;
-        var (keys, namesake) = (new GrainKeys(source.Class), FindNamesake(source));
+        var (keys, namesake) = (new GrainKeys(source.Class), FindNamesake(source, isUnattended));
         await foreach (var key in stored.ListAsync(
             source.Storage, new(source.Provider, source.Grain, keys, source.StoredAs), cancellationToken))
         {
@@ -76,9 +80,15 @@ internal sealed class ImportSources(
             .Concat(DeclaredState.Of(grain).Select(state => (state.Provider, state.Name)));
 
     /// <summary>Database rows record the state name, but not the grain type.</summary>
-    private Type? FindNamesake(ImportSource source) => stored.DatabaseOf(source.Storage, source.Provider) is not { } place ? null
-        : options.Value.Classes.FirstOrDefault(other => other != source.Class && !other.IsAbstract && StatesOf(other).Any(
-            its => its.State == source.StoredAs && place.Equals(stored.DatabaseOf(providers.Named(its.Storage), its.Storage))));
+    private Type? FindNamesake(ImportSource source, bool inAnyDatabase)
+    {
+        if (stored.DatabaseOf(source.Storage, source.Provider) is not { } place) return null;
+        return options.Value.Classes.FirstOrDefault(other => other != source.Class && !other.IsAbstract
+            && StatesOf(other).Any(its => its.State == source.StoredAs && MayBeThere(its.Storage)));
+
+        bool MayBeThere(string provider) =>
+            stored.DatabaseOf(providers.Named(provider), provider) is { } other && (inAnyDatabase || place.Equals(other));
+    }
 
     private IEnumerable<ImportSource> OfStreams()
     {

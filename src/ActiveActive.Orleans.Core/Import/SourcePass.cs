@@ -57,7 +57,7 @@ internal sealed class SourcePass(ImportSource source, ImportPass resumed, Import
     {
         var least = new SortedSet<(ulong Hash, string Key, bool IsSure)>();
         _isListedToTheEnd = true;
-        await foreach (var key in sources.ListAsync(source, cancellationToken))
+        await foreach (var key in sources.ListAsync(source, isUnattended: true, cancellationToken))
         {
             var hash = HashOf(key.Key);
             if (hash <= Progress.Cursor || !least.Add((hash, key.Key, key.IsSure)) || least.Count <= MostKeys) continue;
