@@ -42,6 +42,13 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         services.Where(s => s.ServiceType == typeof(IGrainService)).Select(s => s.LikelyClass()).Where(c => !GrainSharing.IsOfRuntime(c))
             .Distinct();
 
+    /// <summary>The classes of the application's incoming filters. Orleans wraps a delegate in one of its own.</summary>
+    public IEnumerable<string> Filters => services.Where(s => s.ServiceType == typeof(IIncomingGrainCallFilter))
+        .Select(s => s.LikelyClass() is { IsClass: true } type ? type : s.Registrar()).OfType<Type>()
+        .Select(type => !GrainSharing.IsOfRuntime(type) ? type.FullName
+            : type.Name.EndsWith("FilterWrapper", StringComparison.Ordinal) ? "a delegate" : null)
+        .OfType<string>().Distinct();
+
     public MembershipUse Membership => field ??= new(services);
 
     public bool HasReminderService => services.Any(s => s.ServiceType == typeof(IReminderTable));

@@ -37,6 +37,7 @@ internal sealed partial class SharingReport(
         [
             .. classes.Select(grain => grain.ToEntry()),
             .. registered.GrainServices.Select(OfGrainService),
+            .. registered.Filters.Select(OfFilter),
             .. registered.Storage.Where(p => p.Value is not null || named.Contains(p.Key)).Select(p => OfStorage(p.Key, p.Value)),
             .. registered.TransactionalStorage.Except(registered.Storage.Keys).Select(OfTransactionalStorage),
             OfReminders(),
@@ -45,6 +46,10 @@ internal sealed partial class SharingReport(
             .. OfDurable([.. classes.Where(grain => grain.NeedsCollections).Select(grain => grain.Name)]),
         ];
     }
+
+    /// <summary>An application may rely on one to keep clients of its silos' ports from its data.</summary>
+    private static SharingEntry OfFilter(string name) =>
+        new("filter", name, "guards the application's grains, but not ours, which reach all state: keep clients out with TLS");
 
     private SharingEntry PerSite(string kind, string name, string setting, string warning) => Options.SiteLocal.Contains(setting)
         ? new(kind, name, $"per site (Sharing:SiteLocal has {setting})")
@@ -63,6 +68,8 @@ internal sealed partial class SharingReport(
     {
         var isMemory = typeof(MemoryGrainStorage).IsAssignableFrom(provider);
         if (provider == typeof(StrongGrainStorage)) return new("storage", name, "strong state (AddStrongGrainStorage)");
+        if (Options.KeepProviders.Contains(name) && provider?.Name == "RedisGrainStorage" && name != DeclaredState.ProviderOf(null))
+            return new("storage", name, $"{Kept("storage", name).How}; plain Orleans cannot read what it writes here");
         if (Options.KeepProviders.Contains(name))
             return !isMemory && provider is not null ? Kept("storage", name) : PerSite(
                 "storage", name, $"storage:{name}",
