@@ -5,6 +5,7 @@ using ActiveActive.Gateway.Dashboard;
 using ActiveActive.Gateway.Dns;
 using ActiveActive.Operations;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
 
 namespace ActiveActive.Gateway.Hosting;
 
@@ -13,6 +14,8 @@ internal sealed class GatewayListeners(
     GatewaySettings settings, AdminAddress address, WebApplication admin, WebApplication? dashboard, WebApplication? names)
         : IAsyncDisposable
 {
+    private bool _isDisposed;
+
     /// <summary>The admin listener.</summary>
     public WebApplication Admin => admin;
 
@@ -45,9 +48,13 @@ internal sealed class GatewayListeners(
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        if (names is not null) await names.DisposeAsync();
-        if (dashboard is not null) await dashboard.DisposeAsync();
-        await admin.DisposeAsync();
+        if (Interlocked.Exchange(ref _isDisposed, true)) return;
+        foreach (var listener in new[] { names, dashboard, admin }.OfType<WebApplication>())
+        {
+            // The connections go first. A request that found its services disposed would be answered as a bug, and not be sent again.
+            await listener.Services.GetRequiredService<IServer>().StopAsync(new CancellationToken(canceled: true));
+            await listener.DisposeAsync();
+        }
     }
 
     /// <summary>Opens one.</summary>
