@@ -93,12 +93,13 @@ public sealed class ScriptedSites : IAsyncLifetime
     }
 
     /// <summary>The second half of <see cref="LoseAAsync"/>.</summary>
+    /// <remarks>A silo claims nothing on answers of its store and the arbiter that are 2 s old, so each step is shorter.</remarks>
     internal async Task TakeOverAsync()
     {
         await Until.TrueAsync("site b to take over", () =>
         {
             var isServed = B.Services.GetRequiredService<IGroupOwnership>().Find(new(0)) is { IsServedHere: true };
-            if (!isServed) B.Clock.Advance(TimeSpan.FromSeconds(2));
+            if (!isServed) B.Clock.Advance(TimeSpan.FromSeconds(1.5));
             return isServed;
         });
     }

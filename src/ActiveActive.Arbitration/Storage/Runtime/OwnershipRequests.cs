@@ -185,9 +185,11 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         }
         finally
         {
-            if (reply is null) engine.Step(now => held.Holder.OnCopyFailed(site, request, now), held);
             if (reply is null)
+            {
+                engine.Step(now => held.Holder.OnCopyFailed(site, request, now), held);
                 lock (engine.Gate) held.Joiners.Remove(site);
+            }
         }
     }
 
