@@ -51,7 +51,7 @@ internal sealed partial class InstallationGuard(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await _started.Task.WaitAsync(stoppingToken);
-        // A new installation should not sign events without its id for long.
+        // A new installation's first events wait for its id.
         for (var looks = 0; ; looks++)
         {
             var isNew = Arbiter is not null && looks < FirstLooks && _stores[0].Claim.Label.Installation is null;

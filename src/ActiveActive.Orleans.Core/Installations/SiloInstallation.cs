@@ -1,10 +1,15 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Silo;
 
 /// <inheritdoc cref="IInstallation"/>
-internal sealed class SiloInstallation(SiloSettings settings, IServiceProvider services) : IInstallation
+internal sealed class SiloInstallation(SiloSettings settings, IServiceProvider services, TimeProvider time) : IInstallation
 {
+    private static readonly TimeSpan IdTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lazy<long> _firstNeededAt = new(time.GetTimestamp);
     private volatile string? _learned;
 
     /// <inheritdoc/>
@@ -13,10 +18,27 @@ internal sealed class SiloInstallation(SiloSettings settings, IServiceProvider s
     /// <inheritdoc/>
     public bool HasEarlierRelease => Runtime.Engine.Format.HasEarlierRelease;
 
+    /// <summary>Whether the arbiter has answered without groups. It gets no id before they are created.</summary>
+    private bool LacksGroups
+    {
+        get
+        {
+            var engine = Runtime.Engine;
+            lock (engine.Gate) return engine.Machine.HeardAt != MonotonicTime.Never && !engine.Machine.Groups.Any();
+        }
+    }
+
     // Resolved late: much of the silo depends on replication.
     private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
 
     /// <inheritdoc/>
     public async Task LearnAsync() =>
         _learned = (await services.GetRequiredService<IArbiter>().ViewAsync(CancellationToken.None)).Installation?.Id;
+
+    /// <inheritdoc/>
+    public async Task WaitForIdAsync(CancellationToken cancellationToken)
+    {
+        while (Id is null && !HasEarlierRelease && !LacksGroups && time.GetElapsedTime(_firstNeededAt.Value) < IdTimeout)
+            await Task.Delay(PollInterval, time, cancellationToken);
+    }
 }

@@ -14,6 +14,10 @@ namespace ActiveActive.Replication;
 /// <param name="installation">Null without an arbiter.</param>
 internal sealed class SignedEvents(EnvelopeCodec codec, IInstallation? installation)
 {
+    /// <summary>Comes before the first <see cref="Write"/>: any installation takes what is signed without an id.</summary>
+    public Task PrepareToWriteAsync(CancellationToken cancellationToken) =>
+        installation?.WaitForIdAsync(cancellationToken) ?? Task.CompletedTask;
+
     /// <inheritdoc cref="EnvelopeCodec.Write"/>
     public byte[] Write(ShippedDelta delta, string hub) =>
         codec.Write(delta, installation is { Id: { } id, HasEarlierRelease: false } ? NameOf(hub, id) : hub);

@@ -134,6 +134,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
 
     public async Task ReserveAsync(CancellationToken cancellationToken)
     {
+        await runtime.Events.PrepareToWriteAsync(cancellationToken);
         var numbers = await runtime.Store.ReserveShipNumbersAsync(partition, NumberBlock, cancellationToken);
         lock (_gate)
         {

@@ -122,5 +122,7 @@ public sealed class EventFormatTests
     private sealed record Installation(string? Id, bool HasEarlierRelease = false) : IInstallation
     {
         public Task LearnAsync() => throw new InvalidOperationException("its id is known.");
+
+        public Task WaitForIdAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -22,7 +22,7 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     private volatile bool _isTwo;
     private volatile bool _hasTwoBegun;
     private volatile bool _missesSite = true;
-    private volatile bool _hasEarlierRelease = true;
+    private volatile bool _hasEarlierRelease;
 
     /// <summary>1 while <see cref="NoteAsync"/> runs, and once it has found nothing left to do.</summary>
     private int _isNoting;
@@ -41,7 +41,7 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
     /// <summary>Like <see cref="IsTwo"/>, but also true in a silo that came later and does not agree to it.</summary>
     public bool HasTwoBegun => _hasTwoBegun;
 
-    /// <summary>Whether a silo of 0.2.0 or earlier ran at the arbiter's last answer; true before the first.</summary>
+    /// <summary>Whether a silo of 0.2.0 or earlier ran at the arbiter's last answer.</summary>
     public bool HasEarlierRelease => _hasEarlierRelease;
 
     /// <summary>How many of the arbiter's answers have shown that format 2 has not begun.</summary>
