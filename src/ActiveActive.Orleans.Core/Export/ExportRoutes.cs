@@ -47,7 +47,7 @@ internal sealed class ExportRoutes(
     /// <summary>A route into one of the application's providers.</summary>
     public ExportRoute To(string subject, string provider, string storedAs, Type type)
     {
-        var storage = providers.DurableOf(provider) is var durable && durable is MovingStorage moving ? moving.Own : durable;
+        var storage = MovingStorage.Unwrap(providers.DurableOf(provider));
         if (storage is null or StateClassStorage || registered.Storage.GetValueOrDefault(provider) is null)
             return new(subject)
             {

@@ -47,7 +47,7 @@ internal sealed class DatabaseMarks(SiteProviders providers, ProviderReader read
     private static GrainId GrainOf(Guid id) => new(GrainType.Create(Name), GrainIdKeyExtensions.CreateGuidKey(id));
 
     private IGrainStorage StorageOf(string provider) =>
-        providers.DurableOf(provider) is var storage && storage is MovingStorage moving ? moving.Own : storage!;
+        MovingStorage.Unwrap(providers.DurableOf(provider))!;
 }
 
 /// <summary>The one row that a site writes to an old database. Stored: do not change names or types.</summary>

@@ -58,10 +58,7 @@ internal sealed class ImportSources(
         await foreach (var key in stored.ListAsync(
             source.Storage, new(source.Provider, source.Grain, keys, source.StoredAs), cancellationToken))
         {
-            if (namesake is not null)
-                throw new InvalidRequestException("grain",
-                    $"the database of '{source.Provider}' cannot distinguish the '{source.StoredAs}' of {source.Class.Name} from that "
-                    + $"of {namesake.Name}: list the keys with --keys FILE, one per line.");
+            if (namesake is not null) throw Ambiguous(source, namesake);
             if (keys.Show(key.Key) is not null) yield return key;
         }
     }
@@ -75,9 +72,17 @@ internal sealed class ImportSources(
             && services.GetService<StateKinds>()?.WasShared(source.Grain, source.StoredAs) == true
             ? $"'{source.StoredAs}' is imported from strong state, which" : null;
 
-    private static IEnumerable<(string Storage, string State)> StatesOf(Type grain) =>
+    /// <summary>The rows that a class has in providers, or is imported from.</summary>
+    public static IEnumerable<(string Storage, string State)> StatesOf(Type grain) =>
         ImportedParameters.Of(grain).Select(state => (state.From.ImportFrom!, state.From.ImportState ?? state.From.Name))
             .Concat(DeclaredState.Of(grain).Select(state => (state.Provider, state.Name)));
+
+    private InvalidRequestException Ambiguous(ImportSource source, Type namesake) => new("grain",
+        FindNamesake(source, inAnyDatabase: false) is { } sure
+            ? $"the database of '{source.Provider}' cannot distinguish the '{source.StoredAs}' of {source.Class.Name} from that "
+                + $"of {sure.Name}: list the keys with --keys FILE, one per line."
+            : $"{namesake.Name} has a '{source.StoredAs}' in another SQL provider, which may lead to the table of {source.Class.Name}. "
+                + "If it does not, the command needs no --keys.");
 
     /// <summary>Database rows record the state name, but not the grain type.</summary>
     private Type? FindNamesake(ImportSource source, bool inAnyDatabase)

@@ -106,7 +106,7 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
     {
         if (storage is null) return null;
         var setsRecordExists = SetRecordExists.GetOrAdd(
-            ((storage as MovingStorage)?.Own ?? storage).GetType(),
+            MovingStorage.Unwrap(storage).GetType(),
             static type => type == typeof(StateClassStorage) || OrleansRegistrations.IsOrleans(type.Assembly));
         // As Orleans does, since a provider may fill the object that it is given.
         var held = new GrainState<T>(New<T>());

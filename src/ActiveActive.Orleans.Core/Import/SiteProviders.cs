@@ -32,7 +32,7 @@ internal sealed class SiteProviders(
     /// <summary>The forms in which strong state keeps a provider's states.</summary>
     public static StorageForms FormsOf(IGrainStorage? provider, IServiceProvider services) =>
         (provider as StrongGrainStorage)?.Forms ?? new(
-            services, SerializerOf((provider as MovingStorage)?.Own ?? provider) is { } own ? StateClassHosting.AsConfigured(own) : null);
+            services, SerializerOf(MovingStorage.Unwrap(provider)) is { } own ? StateClassHosting.AsConfigured(own) : null);
 
     public StorageForms FormsOf(string provider) => _forms.GetOrAdd(provider, name => FormsOf(Named(name), services));
 
@@ -49,7 +49,7 @@ internal sealed class SiteProviders(
     {
         // Only the unnamed default knows what earlier releases have left in the site's store.
         var storage = provider == Default ? StandInStorage.Behind(services.GetRequiredService<IGrainStorage>()) : Named(provider);
-        return ((storage as MovingStorage)?.Own ?? storage) is not (MemoryGrainStorage or StrongGrainStorage) ? storage
+        return MovingStorage.Unwrap(storage) is not (MemoryGrainStorage or StrongGrainStorage) ? storage
             : provider == Default ? services.GetRequiredKeyedService<IGrainStorage>(DefaultStorage.SiteStore) : null;
     }
 

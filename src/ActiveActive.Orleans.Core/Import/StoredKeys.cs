@@ -24,7 +24,7 @@ internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers
     /// <summary>Whether a database has any state of this service; null if it cannot tell.</summary>
     public async Task<bool?> HasStatesAsync(IGrainStorage storage, string name, CancellationToken cancellationToken)
     {
-        var own = (storage as MovingStorage)?.Own ?? storage;
+        var own = MovingStorage.Unwrap(storage);
         try
         {
             var asking = listers.Select(lister => lister.HasStatesAsync(own, name, cancellationToken)).FirstOrDefault(t => t is not null);
@@ -46,7 +46,7 @@ internal sealed class StoredKeys(ISiteKeys site, IEnumerable<IKeyLister> listers
 
     /// <inheritdoc cref="IKeyLister.DatabaseOf"/>
     public object? DatabaseOf(IGrainStorage? storage, string name) => listers
-        .Select(lister => lister.DatabaseOf((storage as MovingStorage)?.Own ?? storage, name)).FirstOrDefault(place => place is not null);
+        .Select(lister => lister.DatabaseOf(MovingStorage.Unwrap(storage), name)).FirstOrDefault(place => place is not null);
 
     /// <inheritdoc cref="IKeyLister.TableOf"/>
     public StateTable? TableOf(IGrainStorage storage, string name, string state) =>

@@ -88,9 +88,7 @@ internal sealed partial class SharingReport(
             SharingImport.OwnSite => "imports from this site's provider (Sharing:Import=OwnSite)",
             _ => "imports nothing",
         };
-        // A provider that no class names may be used by a factory.
-        var isUsed = users is not [] || grains.Classes.Any(grain => grains.Of(grain).SharesStorage && SiteProviders.MakesStates(grain));
-        return new("storage", name, $"strong state for shared grains; {imports}", isUsed ? database?.Warning : null);
+        return new("storage", name, $"strong state for shared grains; {imports}", database is { IsUsed: true } ? database.Warning : null);
     }
 
     private SharingEntry OfTransactionalStorage(string name) => Options.KeepProviders.Contains(name)

@@ -13,6 +13,8 @@ namespace ActiveActive.Silo;
 /// <param name="services">The silo's.</param>
 internal sealed class StorageReport(string name, Type provider, Type[] users, SharedGrains grains, IServiceProvider services)
 {
+    private const string Sql = "AdoNetGrainStorage";
+
     /// <summary>The settings by which Orleans' providers let states expire: Redis', and DynamoDB's.</summary>
     private static readonly string[] Expiries = ["EntryExpiry", "TimeToLive"];
 
@@ -23,7 +25,7 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
     public bool IsListed => provider.Name switch
     {
         "RedisGrainStorage" => SiloPackages.Has(Packages.Redis),
-        "AdoNetGrainStorage" or "AzureBlobGrainStorage" or "AzureTableGrainStorage" => SiloPackages.Has(Packages.Import),
+        Sql or "AzureBlobGrainStorage" or "AzureTableGrainStorage" => SiloPackages.Has(Packages.Import),
         _ => false,
     };
 
@@ -35,10 +37,14 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
     /// <summary>What is wrong with it as a provider of grains' states; null if nothing.</summary>
     public string? Warning => string.Join(' ', new[] { OfWrites(), OfImport() }.OfType<string>()) is { Length: > 0 } all ? all : null;
 
+    /// <summary>Whether a class names it, or may use it through a factory.</summary>
+    public bool IsUsed => users is not [] || grains.Classes.Any(MakesSharedStates);
+
     /// <summary>Why new grains may need every site for good; null if that ends by itself.</summary>
     public string? OfImport()
     {
-        Type[] hidden = [.. users.Where(grain => grain.ContainsGenericParameters).Union(grains.Classes.Where(MakesSharedStates))];
+        Type[] hidden = [.. users.Where(grain => grain.ContainsGenericParameters).Union(grains.Classes.Where(MakesSharedStates))
+            .Union(users.Where(HasSqlNamesake))];
         if (grains.Options.Import != SharingImport.AnySite || (IsListed && hidden is [])) return null;
         var why = IsListed ? $"The rows of {NamesOf(hidden)} cannot be listed"
             : StoredKeys.LacksPackage(provider) ? $"Its rows cannot be listed without the package {Packages.Import}"
@@ -50,6 +56,19 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
     private static string NamesOf(Type[] classes) => string.Join(", ", classes.Select(grain => grain.Name).Order(StringComparer.Ordinal));
 
     private bool MakesSharedStates(Type grain) => grains.Of(grain).SharesStorage && SiteProviders.MakesStates(grain);
+
+    /// <summary>A row in SQL does not name its class, and two providers may lead to one table.</summary>
+    private bool HasSqlNamesake(Type grain)
+    {
+        var storage = services.GetRequiredService<Registrations>().Storage;
+        return provider.Name == Sql && (
+            from own in DeclaredState.Of(grain)
+            where own.Provider == name
+            from other in grains.Classes
+            where other != grain && !other.IsAbstract
+            from its in ImportSources.StatesOf(other)
+            select its.State == own.Name && storage.GetValueOrDefault(its.Storage)?.Name == Sql).Any(isNamesake => isNamesake);
+    }
 
     private string? OfWrites()
     {

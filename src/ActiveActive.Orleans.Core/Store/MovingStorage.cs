@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
@@ -21,6 +22,10 @@ internal sealed class MovingStorage(MovingStorage.Places places, IServiceProvide
 
     /// <summary>The application's provider.</summary>
     public IGrainStorage Own => places.Own;
+
+    /// <summary>The application's provider, whether or not one of these stands in front of it.</summary>
+    [return: NotNullIfNotNull(nameof(storage))]
+    public static IGrainStorage? Unwrap(IGrainStorage? storage) => (storage as MovingStorage)?.Own ?? storage;
 
     /// <inheritdoc/>
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)

@@ -127,9 +127,22 @@ public sealed class SharingReportTests
         Assert.All(warnings, line => Assert.StartsWith("grain ", line, StringComparison.Ordinal));
     }
 
+    [Theory, InlineData("own"), InlineData("other")]
+    public async Task SqlProvider_TwoClassesHaveOneStateName_IsWarnedOf(string providerOfNamesake)
+    {
+        static void Add(ISiloBuilder silo) => silo.AddAdoNetGrainStorage("own").AddAdoNetGrainStorage("other");
+        var namesake = providerOfNamesake == "own" ? typeof(AlsoInOwn) : typeof(InOther);
+
+        var report = await ReadAsync(typeof(InOwn), Strong, Add, namesake);
+
+        Assert.Matches("The rows of .*InOwn cannot be listed", report.Single(entry => entry is { Kind: "storage", Name: "own" }).Warning);
+        Assert.Empty(Warnings(await ReadAsync(typeof(InOwn), Strong, Add)));
+    }
+
     private static IEnumerable<string> Warnings(IEnumerable<SharingEntry> report) => report.Select(entry => entry.Warning).OfType<string>();
 
-    private static async Task<IReadOnlyList<SharingEntry>> ReadAsync(Type grain, string settings, Action<ISiloBuilder>? configure = null)
+    private static async Task<IReadOnlyList<SharingEntry>> ReadAsync(
+        Type grain, string settings, Action<ISiloBuilder>? configure = null, Type? other = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(
             new() { Args = [.. settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(setting => $"--Sharing:{setting}")] });
@@ -144,6 +157,7 @@ public sealed class SharingReportTests
         {
             options.Classes.Clear();
             options.Classes.Add(grain);
+            options.Classes.Add(other ?? grain);
         });
         await using var app = builder.Build();
         app.Services.GetRequiredService<InMemoryWorld>(); // so that it is disposed
@@ -160,6 +174,10 @@ public sealed class SharingReportTests
         [PersistentState("same", "database")] IPersistentState<Page> Other);
 
     private sealed record InOwn([PersistentState("page", "own")] IPersistentState<Page> Page);
+
+    private sealed record AlsoInOwn([PersistentState("page", "own")] IPersistentState<Page> Page);
+
+    private sealed record InOther([PersistentState("page", "other")] IPersistentState<Page> Page);
 
     private sealed record Unprovided([PersistentState("page", "absent")] IPersistentState<Page> Page);
 
