@@ -11,7 +11,7 @@ namespace ActiveActive.Silo.Export;
 internal sealed class ExportDesk(
     StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, OldRows oldRows,
     StrongStateRuntime runtime, IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses,
-    PauseCopy copy, ProviderTables tables, WrittenParts written)
+    PauseCopy copy, ProviderTables tables, WrittenParts written, SurveyedRows surveys)
 {
     /// <summary>Some providers insert a row twice if two writers find none.</summary>
     private readonly ConcurrentDictionary<(string Kind, int Part), SemaphoreSlim> _turns = new();
@@ -67,18 +67,18 @@ internal sealed class ExportDesk(
         await turn.WaitAsync(cancellationToken);
         try
         {
-            var before = walk >= ExportPass.Write ? await written.ReadAsync(kind, part, pause.Revision) : null;
+            var which = new ExportPart(kind, part, pause.Revision);
+            var before = walk is ExportPass.Write or ExportPass.Check ? await written.ReadAsync(which) : null;
             var step = new ExportStep(walk, disputed, cancellationToken) { IsPartial = isPartial, Unwritten = before?.Unwritten ?? [] };
-            if (walk == ExportPass.Guard && !before!.IsWhole) return step.Report(next: null);
-            var next = await (kind switch
+            var next = await (walk switch
             {
-                "strong" => strong.RunAsync(step, part, after),
-                "replicated" => replicated.RunAsync(step, part, after),
-                "reminders" => reminders.RemoveStaleAsync(step, part),
-                "rows" => oldRows.NameAsync(step, part),
-                _ => leftovers.NameAsync(step),
+                ExportPass.Survey => surveys.TakeAsync(which, step, after, position => RunAsync(step, which, position)),
+                ExportPass.Guard => surveys.CompareAsync(which, step, after, position => RunAsync(step, which, position)),
+                _ => RunAsync(step, which, after),
             });
-            if (walk == ExportPass.Write) await written.WriteAsync(kind, part, before! with { IsWhole = before.IsWhole || next is null });
+            if (walk != ExportPass.Write) return step.Report(next);
+            await written.WriteAsync(which, before!);
+            if (next is null && step.Unwritten.Count == 0) await surveys.EmptyAsync(which);
             return step.Report(next);
         }
         finally
@@ -86,6 +86,15 @@ internal sealed class ExportDesk(
             turn.Release();
         }
     }
+
+    private Task<string?> RunAsync(ExportStep step, ExportPart part, string? after) => part.Kind switch
+    {
+        "strong" => strong.RunAsync(step, part.Number, after),
+        "replicated" => replicated.RunAsync(step, part.Number, after),
+        "reminders" => reminders.RemoveStaleAsync(step, part.Number),
+        "rows" => oldRows.NameAsync(step, part.Number),
+        _ => leftovers.NameAsync(step),
+    };
 
     private static string Name<T>(T value) where T : Enum => value.ToString().ToLowerInvariant();
 

@@ -25,7 +25,8 @@ internal static class ExportHosting
         var (replicated, reminders) = (Make<ReplicatedExport>(routes, writer), Make<ReminderExport>(routes));
         var strong = Make<StrongExport>(routes, writer, replicated, reminders, Make<StreamExport>(routes, writer));
         return Make<ExportDesk>(
-            strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes, tables), tables, Make<WrittenParts>());
+            strong, replicated, reminders, Make<SiteLeftovers>(routes), Make<OldRows>(routes, tables), tables, Make<WrittenParts>(),
+            Make<SurveyedRows>());
 
         T Make<T>(params object[] parts) => ActivatorUtilities.CreateInstance<T>(services, parts);
     }

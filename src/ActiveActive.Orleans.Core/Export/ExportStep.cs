@@ -26,9 +26,20 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
     /// <summary>Whether the operator has given up what cannot be carried.</summary>
     public bool IsPartial { get; init; }
 
-    /// <inheritdoc cref="WrittenPart.Unwritten"/>
+    /// <summary>The digests of the part's records that have failed, or were given up.</summary>
     /// <remarks>Writing keeps it up to date, and reading back leaves those records out.</remarks>
     public SortedSet<ulong> Unwritten { get; init; } = [];
+
+    /// <summary>The digests of <see cref="SurveyedRows"/>: a survey adds its page's, and a guard is given its part's.</summary>
+    public SortedSet<ulong> Surveyed { get; set; } = [];
+
+    public bool HasFailed
+    {
+        get
+        {
+            lock (_gate) return _lines.Keys.Any(line => line.Item1 == Fate.Failed);
+        }
+    }
 
     public bool UsesProviders => pass >= ExportPass.Write;
 
@@ -49,7 +60,7 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
     /// <param name="carry">Says whether its row differs, and null if there is nothing to carry.</param>
     public async Task CarryAsync(string subject, string to, object record, Func<Task<bool?>> carry)
     {
-        var (digest, isCarried) = (XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{subject}\n{record}")), false);
+        var (digest, isCarried) = (DigestOf($"{subject}\n{record}"), false);
         if (ReadsBack && Unwritten.Contains(digest)) return;
         try
         {
@@ -78,6 +89,18 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
         {
             if (pass == ExportPass.Write) NoteWrite(digest, isCarried);
         }
+    }
+
+    /// <summary>Takes a row that differs from what the sites have.</summary>
+    /// <param name="describe">Names the row and its version.</param>
+    /// <returns>False if a guard finds it as it was before the export, so that nobody has written it.</returns>
+    public bool NoteDifference(Func<string> describe)
+    {
+        if (pass is not (ExportPass.Survey or ExportPass.Guard)) return true;
+        var digest = DigestOf(describe());
+        if (pass == ExportPass.Guard) return !Surveyed.Contains(digest);
+        lock (_gate) Surveyed.Add(digest);
+        return true;
     }
 
     /// <summary>Notes the row that a state needs. Only the command sees all pages, and so whether another needs it too.</summary>
@@ -110,6 +133,8 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
     {
         lock (_gate) return new(next, _written, [.. _lines.Values], _claims, _found);
     }
+
+    private static ulong DigestOf(string text) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(text));
 
     private void NoteWrite(ulong record, bool isCarried)
     {
@@ -153,7 +178,10 @@ internal enum ExportPass
     /// <summary>Reads back what was written.</summary>
     Check,
 
-    /// <summary>The same for what an earlier run has written, before a later one may overwrite it or let the application run.</summary>
+    /// <summary>Notes the rows that differ, before the first is written.</summary>
+    Survey,
+
+    /// <summary>Finds the rows that are neither as surveyed nor as written, before a later run writes or cancels.</summary>
     Guard,
 }
 

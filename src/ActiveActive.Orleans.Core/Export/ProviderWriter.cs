@@ -57,6 +57,7 @@ internal sealed class ProviderWriter(ProviderTables tables, TableTrial trial, Pr
         var (held, isThere) = await ReadAsync<T>(row, grain, local);
         var next = change(isThere ? held.State : default);
         if (isThere && !plain.HasMetOurFormat && AreAlike(step, row, held.State, next)) return false;
+        if (!step.NoteDifference(() => Describe(row, grain, held, isThere))) return false;
         held.State = next;
         await ReplaceAsync(step, row, grain, local, () => row.Storage.WriteStateAsync(row.Name, grain, held));
         return true;
@@ -70,7 +71,7 @@ internal sealed class ProviderWriter(ProviderTables tables, TableTrial trial, Pr
         PlainPass.Begin();
         reader.BeginDirectUse(typeof(T));
         var (held, isThere) = await ReadAsync<T>(row, grain, local);
-        if (!isThere) return false;
+        if (!isThere || !step.NoteDifference(() => Describe(row, grain, held, isThere))) return false;
         await ReplaceAsync(step, row, grain, local, () => row.Storage.ClearStateAsync(row.Name, grain, held));
         return true;
     }
@@ -113,6 +114,13 @@ internal sealed class ProviderWriter(ProviderTables tables, TableTrial trial, Pr
             && !JsonNode.DeepEquals(reader.PictureOf(state), reader.PictureOf(copy)))
             throw new StateNotKeptException(
                 $"the serializer of '{row.Provider}' does not read back all of {typeof(T).Name}: change the class, or the serializer");
+    }
+
+    /// <summary>By its ETag if it has one: a member that the row lacks may get another initial value with each read.</summary>
+    private string Describe<T>(ProviderRow row, GrainId grain, GrainState<T> held, bool isThere)
+    {
+        var version = !isThere ? "" : held.ETag is null or "" or "*" ? reader.PictureOf(held.State)?.ToJsonString() : held.ETag;
+        return $"{row.Provider}\n{row.Name}\n{grain}\n{isThere}\n{version}";
     }
 
     /// <summary>Reading can change what a serializer writes, such as the order of a set. So the row may equal either form.</summary>

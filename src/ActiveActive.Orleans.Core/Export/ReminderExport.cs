@@ -53,7 +53,7 @@ internal sealed class ReminderExport(ExportRoutes routes, IStrongStateCodec code
                 // This completes the import first, or fails.
                 if (await strong.GetReminder(row.GrainId, row.ReminderName) is not null) return null;
                 if (step.Pass == ExportPass.Write) await _table.RemoveRow(row.GrainId, row.ReminderName, row.ETag!, step.Stopping);
-                return true;
+                return step.NoteDifference(() => Describe(row.GrainId, row.ReminderName, row));
             }));
         return null;
     }
@@ -73,8 +73,11 @@ internal sealed class ReminderExport(ExportRoutes routes, IStrongStateCodec code
         if (step.Pass == ExportPass.Write)
             await UpsertAsync(
                 new() { GrainId = grain, ReminderName = name, StartAt = start, Period = period, ETag = row?.ETag! }, step.Stopping);
-        return true;
+        return step.NoteDifference(() => Describe(grain, name, row));
     }
+
+    private static string Describe(GrainId grain, string name, ReminderEntry? row) =>
+        FormattableString.Invariant($"{Place}\n{grain}\n{name}\n{row?.StartAt.Ticks}\n{row?.Period.Ticks}");
 
     /// <summary>Tells a row that the table refuses from a table that fails, which <c>--partial</c> must not give up.</summary>
     private async Task UpsertAsync(ReminderEntry entry, CancellationToken stopping)

@@ -4,30 +4,32 @@ using ActiveActive.Store;
 namespace ActiveActive.Silo.Export;
 
 /// <summary>
-/// Remembers in the site's store which parts an export has written (O11). The sites change nothing during a pause, so a row of such a part
-/// that differs later was written by somebody else.
+/// Remembers in the site's store which records an export has failed to write, or given up (O11). Reading back leaves those out.
 /// </summary>
 internal sealed class WrittenParts(ISiteNotes notes, SiloSettings settings)
 {
     /// <summary>What is known of a part during a pause.</summary>
     /// <exception cref="StoreException">The store does not answer.</exception>
-    public async Task<WrittenPart> ReadAsync(string kind, int part, long pause) =>
-        await notes.ReadNoteAsync(KeyOf(kind, part), "") is { } note && WrittenPart.Decode(note) is var known && known.Pause == pause
-            ? known : new(pause, IsWhole: false, []);
+    public async Task<WrittenPart> ReadAsync(ExportPart part) =>
+        WrittenPart.During(part.Pause, await notes.ReadNoteAsync(KeyOf(part), "")) ?? new(part.Pause, IsWhole: false, []);
 
-    public Task WriteAsync(string kind, int part, WrittenPart written) => notes.WriteNoteAsync(KeyOf(kind, part), "", written.Encode());
+    public Task WriteAsync(ExportPart part, WrittenPart written) => notes.WriteNoteAsync(KeyOf(part), "", written.Encode());
 
-    private string KeyOf(string kind, int part) => FormattableString.Invariant($"{settings.Silo.ServiceId}/export/{kind}/{part}");
+    private string KeyOf(ExportPart part) => FormattableString.Invariant($"{settings.Silo.ServiceId}/export/{part.Kind}/{part.Number}");
 }
 
-/// <summary>Stored: do not change names or types.</summary>
+/// <summary>What is left of a part, or a page of its <see cref="SurveyedRows"/>. Stored: do not change names or types.</summary>
 /// <param name="Pause">The revision of the pause.</param>
-/// <param name="IsWhole">Whether the export has come to the part's end.</param>
-/// <param name="Unwritten">The digests of the records that it has failed to write, or given up.</param>
+/// <param name="IsWhole">Whether it is a survey's last page.</param>
+/// <param name="Unwritten">The digests of what it has not written.</param>
 internal sealed record WrittenPart(long Pause, bool IsWhole, SortedSet<ulong> Unwritten)
 {
-    /// <summary>A further one is later taken for somebody else's write, which loses nothing.</summary>
+    /// <summary>A further one fails when it is read back, which loses nothing.</summary>
     public const int MostUnwritten = 10_000;
+
+    /// <returns>Null if there is no note, or it is of another pause.</returns>
+    public static WrittenPart? During(long pause, byte[]? note) =>
+        note is not null && Decode(note) is var part && part.Pause == pause ? part : null;
 
     /// <exception cref="JsonException">It is none.</exception>
     public static WrittenPart Decode(ReadOnlySpan<byte> bytes) =>

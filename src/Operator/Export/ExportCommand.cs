@@ -116,7 +116,8 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
         }
 
         if (!screen.IsJson) Show(screen.Console, plan);
-        var done = await sites.WalkAsync("write", "writing", stop, isPartial).ConfigureAwait(false);
+        var survey = await sites.WalkAsync("survey", "noting what the providers have", stop).ConfigureAwait(false);
+        var done = survey.HasFailed ? survey : await sites.WalkAsync("write", "writing", stop, isPartial).ConfigureAwait(false);
         if (!done.Blocks(isPartial)) done.AddTroubleOf(await sites.WalkAsync("check", "reading back", stop).ConfigureAwait(false));
         await sites.RequireStillPausedAsync(stop).ConfigureAwait(false);
         var isFailure = done.Blocks(isPartial);

@@ -81,7 +81,7 @@ internal sealed class ExportingSites
         return walk.Tally;
     }
 
-    /// <summary>Finds the rows that have changed since an earlier run of this pause wrote them, or that cannot be read now.</summary>
+    /// <summary>Finds the rows that somebody else has changed since an earlier run of this pause, or that cannot be read now.</summary>
     public async Task<ExportTally> FindChangesAsync(CancellationToken stop)
     {
         var changes = new ExportTally();

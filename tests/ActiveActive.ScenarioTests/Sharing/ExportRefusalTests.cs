@@ -36,6 +36,37 @@ public sealed class ExportRefusalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Export_WasCutShort_GoesOnUnlessPlainOrleansHasWrittenARowThatItLeft()
+    {
+        foreach (var key in (string[])["fine", "left", "left", "left"]) await IncrementAsync(Grains, key);
+        _database.Refused = "test.Declared/left/page";
+        var (first, second) = (await _application.ExportAsync(), await _application.ExportAsync());
+        Assert.All([first.Text, second.Text], text => Assert.Contains("The export is not complete", text, StringComparison.Ordinal));
+        _database.Refused = null;
+        await using (var plain = await _application.StartPlainAsync()) await IncrementAsync(plain.Grains, "left");
+
+        var (again, cancel) = (await _application.ExportAsync(), await _application.ExportAsync("--cancel"));
+
+        Assert.Equal((1, 1, 1), (again.Code, cancel.Code, _database.Read<Page>("test.Declared/left/page").Count));
+        Assert.Contains("such as test.Declared/left): it has changed", again.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Export_StopsInAPartOfSeveralPages_NoticesAWriteToAnyRow()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 600).Select(key => IncrementAsync(Grains, $"{key}")));
+        _database.MostWrites = 0;
+        Assert.Equal(1, (await _application.ExportAsync()).Code);
+        _database.MostWrites = int.MaxValue;
+        _database.Put("page", new(MovingIn.Pages, IdSpan.Create("599")), """{"Count":7}""");
+
+        var (code, text) = await _application.ExportAsync();
+
+        Assert.Equal((1, 0), (code, _database.Writes));
+        Assert.Contains("(1, such as test.Declared/599): it has changed", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Partial_ProviderRefusesOneRow_GivesItUpButNotAProviderThatFails()
     {
         foreach (var key in (string[])["fine", "long"]) await IncrementAsync(Grains, key);
