@@ -36,6 +36,8 @@ public sealed class ManagementTests
 
         await management.DeactivateGrain(relayed.GetGrainId(), TestContext.Current.CancellationToken);
         await Until.AnswerAsync("the grain to end", () => management.GetGrainActivationCount((GrainReference)relayed), count => count == 0);
+        Assert.Null(await management.GetActivationAddress(relayed));
+        Assert.Null(await sites.A.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(relayed));
         await Until.AnswerAsync("the other to be collected", CollectAsync, active => active.Count == 0);
         Assert.Equal("1", await sites.B.Grains.Script<InField>("direct").ReadAsync(g => ++g.Count));
 

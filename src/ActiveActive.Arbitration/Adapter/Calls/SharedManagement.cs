@@ -25,6 +25,8 @@ internal sealed class SharedManagement(
     /// <summary>Marks this silo's own calls, which pass the application's filters by. No client can know it.</summary>
     private readonly Guid _ownCall = Guid.NewGuid();
 
+    private bool? _hasSharedGrains;
+
     /// <summary>Whether the current call answers another site, whose filters have passed it.</summary>
     public bool IsOwnCall => HiddenContext.Get(OwnCallKey) is Guid mark && mark == _ownCall;
 
@@ -32,23 +34,23 @@ internal sealed class SharedManagement(
 
     private SharedGrains Grains => field ??= services.GetRequiredService<SharedGrains>();
 
+    private bool HasSharedGrains =>
+        _hasSharedGrains ??= Grains.Classes.Any(grain => Grains.Of(grain).Activations == GrainActivations.Single);
+
     /// <summary>A site that is lost owns nothing, and so has no shared grains.</summary>
     private IEnumerable<SiteId> OtherOwners =>
         Enumerable.Range(0, Runtime.Groups).Select(group => OtherOwnerOf(new(group))).OfType<SiteId>().Distinct();
 
     /// <summary>The last filter of the management grain, so that the application's may refuse a call, and see its whole result.</summary>
     public Task Invoke(IIncomingGrainCallContext context) =>
-        RequestOf(context) is { } request && HiddenContext.Get(HiddenContext.OwnSiteOnly) is null
-        && Grains.Classes.Any(grain => Grains.Of(grain).Activations == GrainActivations.Single)
+        RequestOf(context) is { } request && HiddenContext.Get(HiddenContext.OwnSiteOnly) is null && HasSharedGrains
             ? RunInAllSitesAsync(context, request) : context.Invoke();
 
     /// <inheritdoc/>
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var asked = requests.Read(request, "request") ?? throw new InvalidRequestException("payload", "it is no request.");
-        var management = services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0);
-        RequestContext.Set(OwnCallKey, _ownCall);
-        response.Write(answers.SerializeToArray(await AnswerAsync(management, asked, cancellationToken)));
+        response.Write(answers.SerializeToArray(await AnswerAsync(asked, cancellationToken)));
     }
 
     /// <returns>Null for a call about silos, or about the grains of some.</returns>
@@ -77,6 +79,8 @@ internal sealed class SharedManagement(
         var asking = Task.WhenAll(sites.Select(site => AskAllAsync(site, request)));
         await Task.WhenAll(call.Invoke(), asking);
         var others = (await asking).SelectMany(parts => parts).ToArray();
+        if (others is [] && request.Verb == ManagementVerb.Locate && Runtime.IsStrong(request.Grain))
+            call.Result = (await AnswerAsync(request, CancellationToken.None)).Address;
         if (others is [] || request.Verb is ManagementVerb.Collect or ManagementVerb.Deactivate) return;
         call.Result = call.Result switch
         {
@@ -116,8 +120,10 @@ internal sealed class SharedManagement(
         }
     }
 
-    private async Task<ManagementAnswer> AnswerAsync(IManagementGrain management, ManagementRequest request, CancellationToken stop)
+    private async Task<ManagementAnswer> AnswerAsync(ManagementRequest request, CancellationToken stop)
     {
+        var management = services.GetRequiredService<IGrainFactory>().GetGrain<IManagementGrain>(0);
+        RequestContext.Set(OwnCallKey, _ownCall);
         switch (request.Verb)
         {
             case ManagementVerb.Collect:
@@ -136,6 +142,8 @@ internal sealed class SharedManagement(
             case ManagementVerb.Count:
                 return new() { Count = await management.GetGrainActivationCount(ReferenceTo(request.Grain), stop) };
             case ManagementVerb.Locate:
+                // Orleans answers from its directory's cache, which outlasts the activation.
+                if (await management.GetGrainActivationCount(ReferenceTo(request.Grain), stop) == 0) return new();
                 return new() { Address = await management.GetActivationAddress(ReferenceTo(request.Grain), stop) };
             default:
                 throw new InvalidRequestException("request", $"this release does not know the request {request.Verb}.");
