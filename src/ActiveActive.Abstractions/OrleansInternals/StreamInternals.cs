@@ -33,6 +33,14 @@ internal static class StreamInternals
 
     public static MethodInvoker Deliver => field ??= Invoker(ConsumerType, DeliverName, 5);
 
+    /// <summary>Reads the stream's argument of a <see cref="Deliver"/>.</summary>
+    public static Func<object, string> ProviderOfStream =>
+        field ??= Getter<string>(TypeOf("Streaming", "Runtime.QualifiedStreamId"), "ProviderName");
+
+    /// <summary>Gives the tuples of event and token in the batch of a <see cref="Deliver"/>.</summary>
+    public static MethodInvoker Events =>
+        field ??= MethodInvoker.Create(Method(OfStreams("IBatchContainer"), "GetEvents").MakeGenericMethod(typeof(object)));
+
     public static MethodInvoker Ask => field ??= Invoker(ConsumerType, AskName, 2);
 
     public static MethodInvoker Fail => field ??= Invoker(ConsumerType, "ErrorInStream", 3);

@@ -105,7 +105,11 @@ internal sealed class ClientObservers(IServiceProvider carrier)
     /// <summary>Gives an observer references that outlive the site which has sent them.</summary>
     private void RouteArguments(GrainId observer, IInvokable request)
     {
-        if (_observers.GetValueOrDefault(observer) is not { IsRouted: true }) return;
+        const int BatchArgument = 2;
+        if (_observers.GetValueOrDefault(observer) is not { } known) return;
+        if (!known.IsRouted && Streams.IsSharedDelivery(request))
+            request.SetArgument(BatchArgument, ReceivedReferences.RouteBatch(request.GetArgument(BatchArgument)!, Serializer));
+        if (!known.IsRouted) return;
         for (var at = 0; at < request.GetArgumentCount(); at++)
             if (request.GetArgument(at) is { } argument)
                 request.SetArgument(at, ReceivedReferences.Route(argument, Serializer)!);

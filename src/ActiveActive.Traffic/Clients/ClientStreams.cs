@@ -45,6 +45,11 @@ internal sealed class ClientStreams(IServiceProvider carrier, ClientObservers ob
             : new SiteUnavailableException($"no cluster is connected yet, so it is not known whether '{name}' is shared. Retry.");
     }
 
+    /// <summary>Whether a call brings a shared stream's events. Another provider's may be readable only as their declared type.</summary>
+    public bool IsSharedDelivery(IInvokable request) =>
+        request.GetInterfaceName() == StreamInternals.Consumer && request.GetMethodName() == StreamInternals.DeliverName
+        && _shared.ContainsKey(StreamInternals.ProviderOfStream(request.GetArgument(1)!));
+
     private IEnumerable<IServiceProvider> Connected() => _clusters.Values
         .OrderBy(cluster => cluster.Site).Select(cluster => cluster.Client?.ServiceProvider).OfType<IServiceProvider>();
 

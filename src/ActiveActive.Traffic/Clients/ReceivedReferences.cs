@@ -1,8 +1,10 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Orleans.Runtime;
 using Orleans.Serialization;
+using static ActiveActive.ArgumentValues;
 
 namespace ActiveActive.Traffic;
 
@@ -27,6 +29,13 @@ internal static class ReceivedReferences
     /// <param name="value">The value.</param>
     /// <param name="routed">The serializer of the container that makes routed references.</param>
     public static T? Route<T>(T? value, Serializer routed) => AreIn(value) ? routed.Deserialize<T>(routed.SerializeToArray(value)) : value;
+
+    /// <summary>The same for a stream's batch. It keeps its events serialized, and reads them with the container that read it.</summary>
+    public static object RouteBatch(object batch, Serializer routed)
+    {
+        var events = ((IEnumerable<ITuple>)StreamInternals.Events.Invoke(batch)!).Select(tuple => tuple[0]).ToArray();
+        return AreIn(events) ? routed.Deserialize<object>(routed.SerializeToArray(batch))! : batch;
+    }
 
     /// <summary>False if it also holds a stream, which works only with the client that has read it.</summary>
     private static bool AreIn(object? value)
@@ -72,8 +81,6 @@ internal static class ReceivedReferences
 
     private static bool IsCollection(Type type) =>
         type.IsArray || (type.IsClass && IsOfFramework(type) && typeof(IEnumerable).IsAssignableFrom(type));
-
-    private static bool IsOfFramework(Type type) => type.Namespace?.Split('.')[0] == nameof(System);
 
     private static bool IsStream(Type type) => type.Namespace == "Orleans.Streams";
 

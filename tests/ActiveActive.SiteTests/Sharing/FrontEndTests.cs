@@ -5,6 +5,7 @@ using Orleans.BroadcastChannel;
 using Orleans.Configuration;
 using Orleans.Metadata;
 using Orleans.Serialization;
+using Orleans.Streams;
 using Orleans.Transactions;
 
 namespace ActiveActive.Tests.Sharing;
@@ -48,6 +49,24 @@ public sealed class FrontEndTests
     }
 
     [Fact]
+    public async Task Events_HaveReferences_TheyFailOverOnlyIfTheStreamDoes()
+    {
+        await using var sites = await ScriptedSites.StartSharedAsync(
+            silo => silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").AddMemoryStreams("local"),
+            ("Sharing:KeepProviders:0", "local"));
+        await using var app = await FrontEnds.StartAsync(sites, client => client.AddMemoryStreams("news").AddMemoryStreams("local"));
+        var client = app.Services.GetRequiredService<IClusterClient>();
+        var ofSiteA = app.Services.GetRequiredService<IMultiClusterClient>().GetCluster(sites.A.Id);
+
+        var shared = await SendReferenceAsync(client, "news");
+        var local = await SendReferenceAsync(ofSiteA, "local");
+
+        Assert.IsType<RoutingRuntime>(SiloInternals.RuntimeOfReference(shared));
+        Assert.IsNotType<RoutingRuntime>(SiloInternals.RuntimeOfReference(local));
+        Assert.Empty(await shared.SeatsAsync());
+    }
+
+    [Fact]
     public async Task ServiceProvider_OfTheClusterClient_HasTheServicesOfOrleansAndOfTheApplication()
     {
         await using var sites = await SharedSites.StartAsync();
@@ -74,5 +93,15 @@ public sealed class FrontEndTests
         Assert.Equal([new(7)], services.GetServices<Pebble>());
         Assert.Null(services.GetService<BulletinReader>());
         Assert.Throws<NotSupportedException>(() => client.GetBroadcastChannelProvider("radio"));
+    }
+
+    /// <returns>The reference as a subscriber receives it.</returns>
+    private static async Task<IBulletin> SendReferenceAsync(IClusterClient client, string provider)
+    {
+        var stream = client.GetStreamProvider(provider).GetStream<List<IBulletin>>("references", provider);
+        var received = new TaskCompletionSource<IBulletin>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await stream.SubscribeAsync((item, _) => Task.FromResult(received.TrySetResult(item[0])));
+        await stream.OnNextAsync([client.GetGrain<IBulletin>("x")]);
+        return await received.Task.WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken);
     }
 }
