@@ -13,6 +13,7 @@ public sealed class RedisLoneNodeTests() : StoreServerTests(new RedisClusterProc
         var attempts = new Attempts();
         var configuration = StoreConnectionString.Parse(Server.ConnectionString);
         configuration.Tunnel = attempts;
+        configuration.AllowAdmin = true;
         configuration.AsyncTimeout = (int)StoreProcess.Patience.TotalMilliseconds;
         await using var link = await StoreLink.ConnectAsync(configuration, configuration.EndPoints[0]);
         var before = attempts.Count;

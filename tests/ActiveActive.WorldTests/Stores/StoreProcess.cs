@@ -201,7 +201,8 @@ internal sealed class RedisClusterProcess(bool isEmpty = false, bool knowsItsAdd
     protected override async Task PrepareAsync()
     {
         if (isEmpty) return;
-        await using var connection = await ConnectionMultiplexer.ConnectAsync($"{ConnectionString},allowAdmin=true");
+        // In RESP3, which StackExchange.Redis 3 prefers, the answer's first line has a prefix.
+        await using var connection = await ConnectionMultiplexer.ConnectAsync($"{ConnectionString},allowAdmin=true,protocol=resp2");
         var server = connection.GetServers()[0];
         // A node that starts again on its data has its slots already.
         if (await FactAsync("cluster_slots_assigned") == "0") await server.ExecuteAsync("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
