@@ -53,7 +53,7 @@ public sealed class FrontEndTests
     {
         await using var sites = await ScriptedSites.StartSharedAsync(
             silo => silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").AddMemoryStreams("local"),
-            ("Sharing:KeepProviders:0", "local"));
+            ("Sharing:SiteLocal:0", "stream:local"));
         await using var app = await FrontEnds.StartAsync(sites, client => client.AddMemoryStreams("news").AddMemoryStreams("local"));
         var client = app.Services.GetRequiredService<IClusterClient>();
         var ofSiteA = app.Services.GetRequiredService<IMultiClusterClient>().GetCluster(sites.A.Id);
