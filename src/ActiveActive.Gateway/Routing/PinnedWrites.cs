@@ -50,20 +50,21 @@ internal sealed class PinnedWrites : IWriteRouting
         var isPinnable = _pins && !isStrong && outer.Wish.Pin.IsNone && !TransactionCalls.IsOfAnyProtocol(request);
         var name = isPinnable ? NameOf(grain, request, id) : null;
         var pin = isPinnable ? PinOf(name) : default;
+        // The header alone makes nothing idempotent: the route may not pass it on.
+        var hasKey = !_call.Operation.IsNone && id is { IsNone: false };
         using var scope = RouteScope.Begin(outer.Wish with
         {
             Pin = pin.IsNone ? outer.Wish.Pin : pin,
-            // The header alone makes nothing idempotent: the route may not pass it on.
-            Idempotent = outer.Wish.Idempotent || (!_call.Operation.IsNone && id is { IsNone: false }),
+            Idempotent = outer.Wish.Idempotent || hasKey,
         });
-        _writes.Begun();
+        _writes.Begun(hasKey);
         try
         {
             return await send();
         }
         catch (Exception error) when (RequestWrites.IsRefusal(error))
         {
-            _writes.Refused();
+            _writes.Refused(hasKey);
             name = null;
             if (error is SiteUnavailableException && !pin.IsNone) throw NotTaken(pin, error);
             throw;

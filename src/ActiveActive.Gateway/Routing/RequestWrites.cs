@@ -14,6 +14,9 @@ internal sealed class RequestWrites
     /// <summary>Writes that are in flight, answered, or failed with an unknown outcome.</summary>
     private int _possible;
 
+    /// <summary>Those of them that a repeated request would apply again, whatever its <c>Idempotency-Key</c>.</summary>
+    private int _unkeyed;
+
     /// <summary>
     /// Whether a call that is not read-only takes effect by itself. The calls of a transaction do not: only its commit does.
     /// </summary>
@@ -30,11 +33,24 @@ internal sealed class RequestWrites
         TransactionFailures.Translate(error) is ActiveActiveException { Outcome: CallOutcome.NotApplied };
 
     /// <summary>A write is about to be sent.</summary>
-    public void Begun() => Interlocked.Increment(ref _possible);
+    /// <param name="hasKey">Whether the request has an <c>Idempotency-Key</c>, and the call an operation id.</param>
+    public void Begun(bool hasKey) => Add(1, hasKey);
 
     /// <summary>One of them was refused.</summary>
-    public void Refused() => Interlocked.Decrement(ref _possible);
+    public void Refused(bool hasKey) => Add(-1, hasKey);
 
-    /// <summary>The problem, with an outcome that is true for the whole request.</summary>
-    public Problem Complete(Problem problem) => Volatile.Read(ref _possible) > 0 ? ProblemMap.AfterWrites(problem) : problem;
+    /// <summary>The problem, with an outcome and advice that are true for the whole request.</summary>
+    public Problem Complete(Problem problem)
+    {
+        if (Volatile.Read(ref _possible) == 0) return problem;
+        var whole = ProblemMap.AfterWrites(problem);
+        return whole.Type == ErrorSlugs.OutcomeUnknown && Volatile.Read(ref _unkeyed) == 0
+            ? whole with { Detail = $"{whole.Detail} Repeat it with the same Idempotency-Key." } : whole;
+    }
+
+    private void Add(int writes, bool hasKey)
+    {
+        if (!hasKey) Interlocked.Add(ref _unkeyed, writes);
+        Interlocked.Add(ref _possible, writes);
+    }
 }

@@ -159,7 +159,7 @@ internal static class ProblemMap
 
     private static Problem Unknown(string detail, bool isRead) => isRead
         ? Of(ErrorSlugs.SiteUnavailable, $"{detail} It was a read and changed nothing.")
-        : Of(ErrorSlugs.OutcomeUnknown, $"{detail} It may have been applied; repeat it with the same Idempotency-Key.");
+        : Of(ErrorSlugs.OutcomeUnknown, $"{detail} It may have been applied.");
 
     private static Problem FromBadRequest(BadHttpRequestException bad) => bad.StatusCode switch
     {

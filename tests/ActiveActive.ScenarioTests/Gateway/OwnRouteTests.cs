@@ -1,3 +1,4 @@
+using ActiveActive.Gateway.Requests;
 using ActiveActive.Arbitration;
 using ActiveActive.Tests.Traffic;
 using ActiveActive.Traffic;
@@ -85,6 +86,15 @@ public sealed class OwnRouteTests(OwnRouteTests.WithoutSiteA world) : IClassFixt
         var answer = await world.Gateway.PostAsync("/times-out/x", "Idempotency-Key: k");
 
         Assert.Equal((504, 1), (answer.Status, await world.B.Grains.GetGrain<ITimesOutGrain>("x").Count()));
+        Assert.DoesNotContain("Idempotency-Key", answer.Text("detail"), StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData("keyed", true), InlineData("mixed", false)]
+    public async Task Advice_ToRepeatWithTheKey_IsGivenOnlyIfEveryWriteTookIt(string kind, bool isGiven)
+    {
+        var answer = await world.Gateway.PostAsync($"/advice/{kind}", "Idempotency-Key: k");
+
+        Assert.Equal((504, isGiven), (answer.Status, answer.Text("detail")!.Contains("same Idempotency-Key", StringComparison.Ordinal)));
     }
 
     public sealed class WithoutSiteA : IAsyncLifetime
@@ -156,6 +166,12 @@ public sealed class OwnRouteTests(OwnRouteTests.WithoutSiteA world) : IClassFixt
                 await Views("then").Increment();
                 if (end == "refused") await Refused();
                 return end == "status" ? Results.NotFound() : throw new SiteUnavailableException("no site took the second call.");
+            });
+            calls.MapPost("/advice/{kind}", async (string kind, CallHeaders call) =>
+            {
+                await Views(kind).Increment(call.Operation);
+                if (kind == "mixed") await Views(kind).Increment();
+                throw new TimeoutException();
             });
             calls.MapPost("/beside/refused", () => Task.WhenAll(Refused(), Views("beside").Increment()));
             calls.MapPost("/read/refused", async () =>
