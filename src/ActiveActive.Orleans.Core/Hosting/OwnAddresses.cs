@@ -1,33 +1,28 @@
 using System.Net;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.HttpsPolicy;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Silo;
 
 /// <summary>
-/// Makes the server listen on the application's own addresses. Kestrel ignores <c>urls</c> as soon as one listener is added in code, as a
-/// silo's are.
+/// Makes the server listen on the application's own addresses: those of <c>urls</c> and the like, <c>app.Urls</c> or <c>app.Run(url)</c>.
+/// Kestrel ignores them as soon as one listener is added in code, as a silo's are.
 /// </summary>
-internal static class OwnAddresses
+/// <param name="configuration">The application's.</param>
+/// <param name="otherwise">The address to use if it has none; null for none.</param>
+internal sealed class OwnAddresses(IConfiguration configuration, string? otherwise) : IStartupFilter
 {
-    private const string Urls = "urls";
-    private const string HttpPorts = "http_ports";
-    private const string HttpsPorts = "https_ports";
+    private BindingAddress[] _addresses = [];
 
-    /// <param name="builder">The application.</param>
-    /// <param name="otherwise">The address to use if none is configured; null for none.</param>
     public static void Keep(WebApplicationBuilder builder, string? otherwise)
     {
-        var addresses = Read(builder.Configuration);
-        if (addresses.Count == 0 && otherwise is not null && !builder.Configuration.GetSection("Kestrel:Endpoints").Exists())
-            addresses = [BindingAddress.Parse(otherwise)];
-        KeepRedirection(builder, addresses);
-        if (addresses.Count == 0) return;
-        // Otherwise Kestrel would warn that it ignores them.
-        foreach (var key in new[] { Urls, HttpPorts, HttpsPorts }) builder.WebHost.UseSetting(key, "");
-        builder.WebHost.ConfigureKestrel(kestrel =>
+        var (configuration, own) = (builder.Configuration, new OwnAddresses(builder.Configuration, otherwise));
+        builder.Services.AddSingleton<IStartupFilter>(own).PostConfigure<HttpsRedirectionOptions>(options =>
         {
-            foreach (var address in addresses) Listen(kestrel, address);
+            if (configuration["https_port"] is null && configuration["ANCM_HTTPS_PORT"] is null)
+                options.HttpsPort ??= RedirectionPort(configuration, own._addresses);
         });
     }
 
@@ -37,36 +32,29 @@ internal static class OwnAddresses
     public static int RedirectionPort(IConfiguration configuration, IReadOnlyList<BindingAddress> addresses)
     {
         const int Nowhere = -1;
-        var endpoints = configuration.GetSection("Kestrel:Endpoints").GetChildren()
-            .Select(endpoint => endpoint["Url"]).OfType<string>().Select(BindingAddress.Parse);
-        return addresses.Concat(endpoints).FirstOrDefault(address => address.Scheme == "https")?.Port ?? Nowhere;
+        return addresses.Concat(EndpointsOf(configuration)).FirstOrDefault(address => address.Scheme == "https")?.Port ?? Nowhere;
     }
 
-    private static void KeepRedirection(WebApplicationBuilder builder, IReadOnlyList<BindingAddress> addresses)
+    /// <summary>Runs when the host has gathered the addresses, just before the server starts.</summary>
+    public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
-        var configuration = builder.Configuration;
-        builder.Services.PostConfigure<HttpsRedirectionOptions>(options =>
-        {
-            if (configuration["https_port"] is null && configuration["ANCM_HTTPS_PORT"] is null)
-                options.HttpsPort ??= RedirectionPort(configuration, addresses);
-        });
-    }
+        var urls = app.ServerFeatures.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        var endpoints = EndpointsOf(configuration);
+        string[] wanted = urls.Count == 0 && endpoints is [] && otherwise is not null ? [otherwise] : [.. urls];
+        // An endpoint has the first claim to its port, as in any application.
+        _addresses = [.. wanted.Select(BindingAddress.Parse).Where(one => one.Port == 0 || endpoints.All(other => other.Port != one.Port))];
+        var kestrel = app.ApplicationServices.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
+        foreach (var address in _addresses) Listen(kestrel, address);
+        // Otherwise Kestrel would warn that it ignores them.
+        urls.Clear();
+        next(app);
+    };
 
-    /// <summary>The addresses, by the server's rules: bare ports apply only if no address is given.</summary>
-    public static IReadOnlyList<BindingAddress> Read(IConfiguration configuration)
-    {
-        var urls = Split(configuration[Urls]);
-        if (urls.Length == 0)
-            urls =
-            [
-                .. Split(configuration[HttpPorts]).Select(port => $"http://*:{port}"),
-                .. Split(configuration[HttpsPorts]).Select(port => $"https://*:{port}")
-            ];
-        return [.. urls.Select(BindingAddress.Parse)];
-    }
-
-    private static string[] Split(string? text) =>
-        text?.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];
+    private static BindingAddress[] EndpointsOf(IConfiguration configuration) =>
+    [
+        .. configuration.GetSection("Kestrel:Endpoints").GetChildren()
+            .Select(endpoint => endpoint["Url"]).OfType<string>().Select(BindingAddress.Parse),
+    ];
 
     private static void Listen(KestrelServerOptions kestrel, BindingAddress address)
     {

@@ -11,12 +11,12 @@ public sealed class OwnAddressesTests
     [Theory]
     [InlineData("urls", "http://*:5000", -1)]
     [InlineData("urls", "http://*:5000;https://*:5001", 5001)]
-    [InlineData("https_ports", "8443", 8443)]
     [InlineData("Kestrel:Endpoints:Public:Url", "https://*:9443", 9443)]
     public void RedirectionPort_IsThatOfTheApplication(string key, string value, int port)
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(key, value)]).Build();
+        var addresses = configuration["urls"]?.Split(';').Select(BindingAddress.Parse).ToArray() ?? [];
 
-        Assert.Equal(port, OwnAddresses.RedirectionPort(configuration, OwnAddresses.Read(configuration)));
+        Assert.Equal(port, OwnAddresses.RedirectionPort(configuration, addresses));
     }
 }
