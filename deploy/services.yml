@@ -65,7 +65,7 @@ services:
     <<: *stays
     image: activeactive-gateway
     init: true
-    stop_grace_period: 30s
+    stop_grace_period: 45s
     environment:
       OTEL_EXPORTER_OTLP_ENDPOINT: ${TRACES_URL:-}
       Gateway__AdminKeyFile: /secrets/admin.key

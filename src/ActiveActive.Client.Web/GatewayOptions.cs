@@ -123,5 +123,5 @@ public sealed class GatewayOptions
 
     /// <summary>How long a graceful shutdown waits for requests in flight; 1 s to 5 min.</summary>
     [Description("how long a graceful shutdown waits for requests in progress")]
-    public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 }

@@ -10,12 +10,16 @@ namespace ActiveActive.Gateway.Application;
 /// <summary>Gives the application's web servers every request that no route of the gateway takes.</summary>
 internal static class ApplicationHosting
 {
+    /// <summary>Kestrel's default, which the application's servers have.</summary>
+    private const int MaxHeaderCount = 100;
+
     public static void AddApplication(this WebApplicationBuilder builder, GatewaySettings settings)
     {
         builder.Services.AddHttpForwarder().AddSingleton<ApplicationServers>().AddSingleton<ApplicationForwarder>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
+            kestrel.Limits.MaxRequestHeaderCount = MaxHeaderCount;
             // A WebSocket no longer counts as a connection.
             kestrel.Limits.MaxConcurrentUpgradedConnections = settings.Gateway.MaxConnections;
         });

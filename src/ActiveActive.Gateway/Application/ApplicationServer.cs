@@ -39,7 +39,9 @@ internal sealed class ApplicationServer : IDisposable
     private readonly TimeProvider _time;
     private readonly string _origin;
     private readonly HttpMessageInvoker _http1;
-    private readonly HttpMessageInvoker? _http2;
+    private readonly HttpMessageInvoker _http1Streams;
+    private readonly HttpMessageInvoker _http2;
+    private readonly OwnConnections _http2Streams;
 
     /// <summary>When it last declined HTTP/2; 0 for never.</summary>
     private long _declinedAt;
@@ -54,8 +56,10 @@ internal sealed class ApplicationServer : IDisposable
         _credentials = credentials;
         _time = time;
         _origin = address.Url.GetLeftPart(UriPartial.Authority);
-        _http1 = Pool(isHttp2: false);
-        _http2 = address.Url.Scheme == Uri.UriSchemeHttps ? Pool(isHttp2: true) : null;
+        _http1 = Pool(isHttp2: false, isForStreams: false);
+        _http1Streams = Pool(isHttp2: false, isForStreams: true);
+        _http2 = Pool(isHttp2: true, isForStreams: false);
+        _http2Streams = new(() => Pool(isHttp2: true, isForStreams: true));
     }
 
     public ServerAddress Address { get; }
@@ -68,22 +72,27 @@ internal sealed class ApplicationServer : IDisposable
         error is HttpRequestException { InnerException: null } && error.Message.StartsWith(EndedUnused, StringComparison.Ordinal)
             ? "it ended a new connection before any request" : CauseOf(error)?.Message;
 
+    /// <summary>Whether a content type is gRPC's, and not that of gRPC-Web.</summary>
+    public static bool IsGrpc(string? contentType) => contentType?.Split('+', ';')[0] == "application/grpc";
+
     /// <summary>Sends a request, and waits for the head of its response.</summary>
     /// <param name="request">The request; its address and version are set here.</param>
     /// <param name="target">Its path and query, which are sent as they are.</param>
-    /// <param name="needsOwnConnection">Whether it is an upgrade, or an upload that would hold up others.</param>
+    /// <param name="isStream">Whether it is an upgrade, or has a body that is still arriving.</param>
+    /// <param name="keep">Takes what must be disposed when the request has ended.</param>
     /// <param name="cancellationToken">Gives it up.</param>
     public async Task<HttpResponseMessage> SendAsync(
-        HttpRequestMessage request, string target, bool needsOwnConnection, CancellationToken cancellationToken)
+        HttpRequestMessage request, string target, bool isStream, Action<IDisposable> keep, CancellationToken cancellationToken)
     {
         request.RequestUri = new Uri(_origin + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         request.VersionPolicy = HttpVersionPolicy.RequestVersionExact;
-        var declinedAt = Volatile.Read(ref _declinedAt);
-        if (_http2 is not null && !needsOwnConnection && (declinedAt == 0 || _time.GetElapsedTime(declinedAt) > Lifetime))
+        if (MayUseHttp2(request))
             try
             {
                 request.Version = HttpVersion.Version20;
-                return await _http2.SendAsync(request, cancellationToken);
+                var loan = isStream ? _http2Streams.Take() : null;
+                if (loan is not null) keep(loan);
+                return await (loan?.Invoker ?? _http2).SendAsync(request, cancellationToken);
             }
             catch (HttpRequestException error) when (CauseOf(error) is { LacksHttp2: true })
             {
@@ -91,14 +100,26 @@ internal sealed class ApplicationServer : IDisposable
             }
 
         request.Version = HttpVersion.Version11;
-        return await _http1.SendAsync(request, cancellationToken);
+        return await (isStream ? _http1Streams : _http1).SendAsync(request, cancellationToken);
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _http1.Dispose();
-        _http2?.Dispose();
+        _http1Streams.Dispose();
+        _http2.Dispose();
+        _http2Streams.Dispose();
+    }
+
+    /// <summary>Without TLS nothing says whether the server speaks HTTP/2, except that gRPC needs it.</summary>
+    private bool MayUseHttp2(HttpRequestMessage request)
+    {
+        if (request.Headers.NonValidated.Contains("Upgrade")) return false;
+        if (Address.Url.Scheme != Uri.UriSchemeHttps)
+            return request.Content is { } content && content.Headers.NonValidated.TryGetValues("Content-Type", out var type)
+                && IsGrpc(type.ToString());
+        return Volatile.Read(ref _declinedAt) is var declinedAt && (declinedAt == 0 || _time.GetElapsedTime(declinedAt) > Lifetime);
     }
 
     private static NotConnectedException? CauseOf(Exception? error) =>
@@ -114,7 +135,7 @@ internal sealed class ApplicationServer : IDisposable
         return Encoding.UTF8;
     }
 
-    private HttpMessageInvoker Pool(bool isHttp2) => new(new SocketsHttpHandler
+    private HttpMessageInvoker Pool(bool isHttp2, bool isForStreams) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false, UseProxy = false, UseCookies = false,
         ActivityHeadersPropagator = null, // the caller's trace headers pass as they are
@@ -124,11 +145,11 @@ internal sealed class ApplicationServer : IDisposable
         // As Kestrel reads and writes them here, so that the bytes stay the same.
         RequestHeaderEncodingSelector = (_, request) => OnEncodingHead(request, isHttp2),
         ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
-        ConnectCallback = (_, cancellationToken) => ConnectAsync(isHttp2, cancellationToken),
+        ConnectCallback = (_, cancellationToken) => ConnectAsync(isHttp2, isForStreams, cancellationToken),
     });
 
     /// <summary>Does the handshake too: the handler would name the caller's host in it, and could not follow replaced files.</summary>
-    private async ValueTask<Stream> ConnectAsync(bool isHttp2, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ConnectAsync(bool isHttp2, bool isForStreams, CancellationToken cancellationToken)
     {
         // The handler connects for HTTP/2 requests one after the other: the hundredth would wait for a hundred timeouts.
         if (Volatile.Read(ref _timedOutAt) is not 0 and var timedOutAt && _time.GetElapsedTime(timedOutAt) < SameTimeout)
@@ -141,8 +162,8 @@ internal sealed class ApplicationServer : IDisposable
         try
         {
             await socket.ConnectAsync(Address.Url.IdnHost, Address.Url.Port, either.Token);
-            if (!isHttp2) WatchForLostHost(socket);
-            var plain = isHttp2 ? new ReadToTheEnd(socket) : new NetworkStream(socket, ownsSocket: true);
+            if (!isHttp2) WatchForLostHost(socket, isForStreams);
+            var plain = new ReadToTheEnd(socket);
             if (Address.Url.Scheme != Uri.UriSchemeHttps) return plain;
             var secure = isHttp2
                 ? new Http2Opening(plain, (step, token) => FinishConnectingAsync(begun, step, token)) : new SslStream(plain);
@@ -203,13 +224,14 @@ internal sealed class ApplicationServer : IDisposable
     }
 
     /// <summary>HTTP/1.1 has no pings. Without this, a request on a connection to a host that is gone waits for minutes.</summary>
-    private void WatchForLostHost(Socket socket)
+    private void WatchForLostHost(Socket socket, bool isForStreams)
     {
         var seconds = (int)Math.Ceiling(_options.CallTimeout.TotalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-        if (OperatingSystem.IsLinux())
+        // This limit also ends a connection whose server is well, but has not read for that long.
+        if (OperatingSystem.IsLinux() && !isForStreams)
             socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeoutOnLinux, BitConverter.GetBytes(seconds * 1000));
     }
 
@@ -219,8 +241,8 @@ internal sealed class ApplicationServer : IDisposable
     }
 
     /// <summary>
-    /// Leaves it to the reader to find a connection broken. A failed write would end it before the server's last frame is read, which
-    /// says what it has not taken.
+    /// Leaves it to the reader to find a connection broken. A failed write would end it before the server's last words are read: in
+    /// HTTP/2 what it has not taken, and in HTTP/1.1 its answer to an upload that it has refused.
     /// </summary>
     private sealed class ReadToTheEnd(Socket socket) : NetworkStream(socket, ownsSocket: true)
     {

@@ -15,15 +15,25 @@ internal sealed partial class ApplicationServers(GatewaySettings settings, TimeP
     private readonly ApplicationServer[] _servers =
         [.. settings.Application.Select(address => new ApplicationServer(address, settings.Gateway, settings.Tls.Own, time))];
 
+    /// <summary>Site and place in its list. An address would differ from gateway to gateway, and is not for callers.</summary>
+    private readonly string[] _names =
+        [.. settings.Application.Select((one, at) => $"{one.Site}.{settings.Application.Take(at).Count(other => other.Site == one.Site)}")];
+
     public ApplicationServer this[int number] => _servers[number];
+
+    /// <summary>What all gateways call a server.</summary>
+    public string NameOf(int number) => _names[number];
+
+    /// <summary>The number of the server with a name; null if there is none.</summary>
+    public int? Find(string? name) => name is not null && Array.IndexOf(_names, name) is >= 0 and var number ? number : null;
 
     /// <summary>Whether a site has any.</summary>
     public bool AreIn(SiteId site) => _sites.Contains(site);
 
     /// <summary>See <see cref="ServerChoice.Begin"/>.</summary>
-    public int? Begin(IReadOnlyList<SiteId> order, IReadOnlyCollection<int> tried)
+    public ChosenServer? Begin(IReadOnlyList<SiteId> order, IReadOnlyCollection<int> tried, ServerWish wish)
     {
-        lock (_gate) return _choice.Begin(order, tried, time.GetElapsedTime(_origin));
+        lock (_gate) return _choice.Begin(order, tried, time.GetElapsedTime(_origin), wish);
     }
 
     /// <summary>See <see cref="ServerChoice.End"/>.</summary>

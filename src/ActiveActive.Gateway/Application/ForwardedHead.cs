@@ -1,12 +1,17 @@
+using System.Net;
+using System.Text;
+using ActiveActive.Gateway.Application.Core;
 using ActiveActive.Gateway.Routing;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace ActiveActive.Gateway.Application;
 
-/// <summary>The few headers that do not pass as they are. <c>Host</c> does.</summary>
-internal sealed class ForwardedHead : HttpTransformer
+/// <summary>The little of one request and its response that does not pass as it is. <c>Host</c> does.</summary>
+internal sealed class ForwardedHead(Affinity affinity, ForwardedRequest attempts) : HttpTransformer
 {
-    public static ForwardedHead Instance { get; } = new();
+    private const int MostNegotiationBytes = 16 * 1024;
+
+    private bool _mayNegotiate;
 
     public override async ValueTask TransformRequestAsync(
         HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
@@ -19,6 +24,8 @@ internal sealed class ForwardedHead : HttpTransformer
             if (IsOfAProxy(name)) headers.Remove(name);
         // The gateway has answered it. The handler would also take it as leave to repeat the request.
         headers.Remove("Expect");
+        _mayNegotiate = ConnectionTokens.MayNegotiate(request.Method, request.Path.Value ?? "");
+        if (_mayNegotiate) headers.Remove("Accept-Encoding");
         if (new HttpCaller(httpContext).Address is { } address) headers.TryAddWithoutValidation("X-Forwarded-For", address.ToString());
         headers.TryAddWithoutValidation("X-Forwarded-Proto", request.Scheme);
         if (request.Headers.Host is [{ Length: > 0 } host]) headers.TryAddWithoutValidation("X-Forwarded-Host", host);
@@ -27,11 +34,42 @@ internal sealed class ForwardedHead : HttpTransformer
     public override async ValueTask<bool> TransformResponseAsync(
         HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
     {
+        if (proxyResponse is null) return false;
+        var isNewConnection = _mayNegotiate && await TryMarkAsync(proxyResponse, cancellationToken);
         var hasBody = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
-        // A browser reports a stream of events as open when it has the head, and the first event may take long.
-        if (httpContext.Response.ContentType?.StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase) == true)
-            await httpContext.Response.Body.FlushAsync(cancellationToken);
+        affinity.Remember(attempts.Server, isNewConnection);
+        if (IsStream(httpContext)) await httpContext.Response.Body.FlushAsync(cancellationToken);
         return hasBody;
+    }
+
+    /// <summary>Ends the response now: the forwarder goes on to wait for the rest of an upload that may have been refused.</summary>
+    public override async ValueTask TransformResponseTrailersAsync(
+        HttpContext httpContext, HttpResponseMessage proxyResponse, CancellationToken cancellationToken)
+    {
+        await base.TransformResponseTrailersAsync(httpContext, proxyResponse, cancellationToken);
+        await httpContext.Response.CompleteAsync();
+    }
+
+    /// <summary>
+    /// Whether the body may take long to begin, while the caller waits for the head. An upgrade has its own head, and that of a failed gRPC
+    /// call must also end its stream.
+    /// </summary>
+    private static bool IsStream(HttpContext context) =>
+        context.Response is { ContentLength: null, StatusCode: StatusCodes.Status200OK } response
+        && !response.Headers.ContainsKey("grpc-status") && !HttpMethods.IsHead(context.Request.Method);
+
+    /// <summary>Names the server in the token, if the response opens a SignalR connection.</summary>
+    private async Task<bool> TryMarkAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        var content = response.Content;
+        if (response.StatusCode != HttpStatusCode.OK || content.Headers.ContentLength is not <= MostNegotiationBytes) return false;
+        var bytes = await content.ReadAsByteArrayAsync(cancellationToken);
+        if (ConnectionTokens.Mark(Encoding.UTF8.GetString(bytes), attempts.Server) is not { } marked) return false;
+        bytes = Encoding.UTF8.GetBytes(marked);
+        response.Content = new ByteArrayContent(bytes);
+        foreach (var (name, values) in content.Headers.NonValidated) response.Content.Headers.TryAddWithoutValidation(name, values);
+        response.Content.Headers.ContentLength = bytes.Length;
+        return true;
     }
 
     private static bool IsOfAProxy(string header) =>

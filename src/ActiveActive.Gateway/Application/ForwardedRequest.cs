@@ -1,21 +1,27 @@
 using System.Net;
 using ActiveActive.Gateway.Application.Core;
+using ActiveActive.Operations;
 
 namespace ActiveActive.Gateway.Application;
 
 /// <summary>The attempts of one request: it tries server after server, until one answers or it must not be repeated.</summary>
 /// <param name="servers">The servers.</param>
 /// <param name="order">The sites that may serve it, best first.</param>
-/// <param name="target">Its path and query.</param>
-/// <param name="body">Its whole body, which may be empty; null for one that is too large to keep.</param>
+/// <param name="affinity">Its target, and the servers that it is tied to.</param>
+/// <param name="body">Its whole body, which may be empty; null for one that is too large or too slow to keep.</param>
 /// <param name="isRead">Whether its method changes nothing.</param>
-internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList<SiteId> order, string target, byte[]? body, bool isRead)
-    : HttpMessageHandler
+internal sealed class ForwardedRequest(
+    ApplicationServers servers, IReadOnlyList<SiteId> order, Affinity affinity, byte[]? body, bool isRead) : HttpMessageHandler
 {
     private readonly List<int> _failed = [];
+    private readonly List<int> _declined = [];
+    private readonly List<IDisposable> _connections = [];
 
     /// <summary>The site of the last attempt; the default value before the first.</summary>
     public SiteId Site { get; private set; }
+
+    /// <summary>The name of that attempt's server.</summary>
+    public string Server { get; private set; } = "";
 
     /// <summary>How many attempts were made.</summary>
     public int Attempts { get; private set; }
@@ -29,11 +35,13 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var kept = body is not null && (request.Content is not null || !isRead) ? Keep(request, body) : null;
-        var needsOwnConnection = body is null || request.Headers.NonValidated.Contains("Upgrade");
-        while (ServerChoice.MayGoOn(Arrivals, isRead && body is not null) && servers.Begin(order, _failed) is { } number)
+        var isStream = body is null || request.Headers.NonValidated.Contains("Upgrade");
+        while (ServerChoice.MayGoOn(Arrivals, isRead && body is not null)
+            && servers.Begin(order, _failed, affinity.Wish) is var (number, isOptional))
         {
             var server = servers[number];
             Site = server.Address.Site;
+            Server = servers.NameOf(number);
             Attempts++;
             Arrivals++;
             bool? isAnswered = null;
@@ -41,8 +49,19 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
             kept?.BeginAnew();
             try
             {
-                var response = await server.SendAsync(request, target, needsOwnConnection, cancellationToken);
-                isAnswered = true;
+                AskForHealth(request, mayDecline: isOptional && body is not null && !_declined.Contains(number));
+                var response = await server.SendAsync(request, affinity.Target, isStream, _connections.Add, cancellationToken);
+                var health = TakeHealth(response);
+                isAnswered = health is null;
+                why = "one of the application's health checks fails; its log says which";
+                if (health == ApplicationHealth.Declined && body is not null && !_declined.Contains(number))
+                {
+                    response.Dispose();
+                    _declined.Add(number);
+                    Arrivals--;
+                    continue;
+                }
+
                 Answered?.Invoke(response.StatusCode);
                 return response;
             }
@@ -63,6 +82,28 @@ internal sealed class ForwardedRequest(ApplicationServers servers, IReadOnlyList
         }
 
         throw new HttpRequestException("No server of the application has answered.");
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        foreach (var connection in _connections) connection.Dispose();
+        _connections.Clear();
+        base.Dispose(disposing);
+    }
+
+    private static void AskForHealth(HttpRequestMessage request, bool mayDecline)
+    {
+        var question = mayDecline ? ApplicationHealth.Decline : ApplicationHealth.Report;
+        request.Headers.Remove(ApplicationHealth.Header);
+        request.Headers.TryAddWithoutValidation(ApplicationHealth.Header, question);
+    }
+
+    /// <returns>Null from a server that is well, or does not say.</returns>
+    private static string? TakeHealth(HttpResponseMessage response)
+    {
+        if (!response.Headers.NonValidated.TryGetValues(ApplicationHealth.Header, out var values)) return null;
+        response.Headers.Remove(ApplicationHealth.Header);
+        return values.ToString();
     }
 
     /// <summary>

@@ -36,7 +36,7 @@ internal sealed class GatewayProbes(GatewaySettings settings, GatewayFiles files
         next(app.Use(application => context =>
         {
             if (!IsProbe(context.Request)) return application(context);
-            if (leaving.HasBegun) context.Response.Headers.Connection = "close";
+            leaving.AskToReconnect(context);
             return UntracedRequests.ServeAsync(context, serve);
         }));
     };

@@ -10,7 +10,6 @@ using ActiveActive.Gateway.Requests;
 using ActiveActive.Gateway.Testing;
 using ActiveActive.Operations;
 using ActiveActive.Traffic;
-using Microsoft.Extensions.Diagnostics.HealthChecks;
 using OpenTelemetry.Metrics;
 
 namespace ActiveActive.Gateway.Hosting;
@@ -23,7 +22,7 @@ internal static class PublicListener
         this WebApplicationBuilder builder, GatewaySettings settings, GatewayFiles files, Action<SiteId, IClientBuilder>? connect)
     {
         var gateway = settings.Gateway;
-        builder.ListenOn(settings.Public, gateway.MaxConnections, settings.Tls.Public);
+        builder.ListenOn(settings.Public, gateway.MaxConnections, settings.Tls.Public, offersHttp2: settings.Application.Count > 0);
         VisibleLogs.AddTo(builder.Services);
         StartWarnings.Add(builder.Services, () => settings.Warnings);
         SecretsWatch.Add(builder.Services, "service", settings.Tls.Own);
@@ -58,8 +57,7 @@ internal static class PublicListener
         var leaving = app.Services.GetRequiredService<Leaving>();
         app.Use((context, next) =>
         {
-            // Callers of a gateway that is stopping reconnect, and so reach another one.
-            if (leaving.HasBegun) context.Response.Headers.Connection = "close";
+            leaving.AskToReconnect(context);
             return next(context);
         });
         app.UseContractHeaders(settings.Sites.Home, new SessionToken.SessionKey(files.Key), settings.Gateway.SessionCookie);
@@ -77,47 +75,4 @@ internal static class PublicListener
         if (settings.Callers.HasCredentials) testing.RequireCallerOr(files.Key);
         testing.MapTesting();
     }
-}
-
-/// <summary>
-/// The first phase of shutdown: the gateway reports not ready but keeps serving for a while, so that load balancers send new callers
-/// elsewhere before it closes its listeners.
-/// </summary>
-internal sealed partial class Leaving(TimeSpan lasts, TimeProvider time, ILogger<Leaving> logger) : IHostedLifecycleService, IHealthCheck
-{
-    private readonly ILogger _logger = logger;
-
-    /// <summary>Whether it has begun.</summary>
-    public bool HasBegun { get; private set; }
-
-    /// <inheritdoc/>
-    public async Task StoppingAsync(CancellationToken cancellationToken)
-    {
-        HasBegun = true;
-        if (lasts <= TimeSpan.Zero) return;
-        LogLeaving(lasts);
-        await Task.Delay(lasts, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <inheritdoc/>
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(HasBegun ? HealthCheckResult.Unhealthy("it is about to stop.") : HealthCheckResult.Healthy());
-
-    /// <inheritdoc/>
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    [LoggerMessage(1, LogLevel.Information, "stopping: reporting not ready, and serving for another {Time}")]
-    private partial void LogLeaving(TimeSpan time);
 }

@@ -17,7 +17,7 @@ internal static class WebHosting
     /// <remarks>If a request's head exceeds a limit, the server itself responds, without a body: 400, 408, 414 or 431.</remarks>
     public static void ListenOn(
         this WebApplicationBuilder builder, Listener listener, int maxConnections, WatchedFiles<TlsCredentials>? certificate,
-        ServiceRoles clients = ServiceRoles.None) => builder.WebHost.ConfigureKestrel(kestrel =>
+        ServiceRoles clients = ServiceRoles.None, bool offersHttp2 = false) => builder.WebHost.ConfigureKestrel(kestrel =>
     {
         kestrel.AddServerHeader = false;
         kestrel.Limits.MaxRequestBodySize = JsonBody.MaxBytes;
@@ -29,6 +29,8 @@ internal static class WebHosting
         kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Protocols = HttpProtocols.Http1);
         listener.ListenOn(kestrel, listen =>
         {
+            // Without TLS, one port cannot offer both.
+            if (listener.IsTls && offersHttp2) listen.Protocols = HttpProtocols.Http1AndHttp2;
             if (listener.IsTls) TlsSettings.Secure(listen, certificate!, clients);
         });
     });

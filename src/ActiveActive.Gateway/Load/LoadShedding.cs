@@ -59,7 +59,10 @@ internal sealed class LoadShedding : IDisposable
             return;
         }
 
-        if (context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true && !IsFull()) await ArriveAsync(context);
+        // The sender of a stream may be waiting for an answer.
+        var isStream = shed.MayLeaveEarly && context.Request.ContentLength is not <= JsonBody.MaxBytes;
+        var hasBody = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true;
+        if (hasBody && !isStream && !IsFull()) await ArriveAsync(context);
         var lease = await _limiter.AcquireAsync(1, context.RequestAborted);
         using IDisposable place = shed.MayLeaveEarly ? new Place(lease) : lease;
         if (place is Place early) context.Features.Set(early);

@@ -20,13 +20,14 @@ public static class OperationsEndpoints
     /// <returns>All three, e.g. to bind them to one listener.</returns>
     public static IEndpointConventionBuilder MapOperations(this IEndpointRouteBuilder endpoints) => endpoints.MapOperations(metrics: true);
 
-    /// <summary>The same, with or without <c>/metrics</c>.</summary>
-    internal static IEndpointConventionBuilder MapOperations(this IEndpointRouteBuilder endpoints, bool metrics)
+    /// <summary>The same, with or without <c>/metrics</c>, and with some of the health checks.</summary>
+    internal static IEndpointConventionBuilder MapOperations(
+        this IEndpointRouteBuilder endpoints, bool metrics, Func<HealthCheckRegistration, bool>? checks = null)
     {
         var group = endpoints.MapGroup(string.Empty);
         group.MapMethods(
             "/healthz", [HttpMethods.Get, HttpMethods.Head], () => Results.Json(HealthReply.Alive, HealthReplyJson.Default.HealthReply));
-        group.MapHealthChecks("/readyz", new HealthCheckOptions { ResponseWriter = WriteReadiness });
+        group.MapHealthChecks("/readyz", new HealthCheckOptions { Predicate = checks, ResponseWriter = WriteReadiness });
         if (metrics) group.MapPrometheusScrapingEndpoint("/metrics");
         return group.AllowWithoutKey();
     }

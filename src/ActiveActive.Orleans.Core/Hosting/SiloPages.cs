@@ -60,7 +60,8 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
     private void Map(IEndpointRouteBuilder endpoints)
     {
         var pages = endpoints.MapGroup(string.Empty).ExcludeFromDescription();
-        pages.MapOperations();
+        // A silo that is not ready leaves its site's link too, which a failing dependency of the application's routes must not cause.
+        pages.MapOperations(metrics: true, check => !ApplicationHealth.IsApplications(check));
         pages.MapFaults(settings.Faults);
         foreach (var page in more) page.Map(pages);
     }

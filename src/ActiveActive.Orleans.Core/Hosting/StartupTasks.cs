@@ -13,7 +13,8 @@ internal sealed class StartupTasks(
     /// <summary>Call it after the silo's own hosted services have been added.</summary>
     public static void AddTo(IServiceCollection services)
     {
-        services.AddSingleton<StartingProbes>().AddHealthChecks().AddCheck<StartingProbes>(StartingProbes.Name);
+        services.AddSingleton<StartingProbes>().AddHealthChecks()
+            .AddCheck<StartingProbes>(StartingProbes.Name, tags: [OwnHealthChecks.Tag]);
         EarlyCalls.AddTo(services);
         services.AddHostedService<StartupTasks>();
     }

@@ -13,7 +13,7 @@ internal static class MembershipHosting
 
     public static ISiloBuilder UseSiteMembership(this ISiloBuilder silo, MembershipOptions options, InMemorySite? memory)
     {
-        silo.Services.AddHealthChecks().AddCheck<MembershipHealthCheck>("membership");
+        silo.Services.AddHealthChecks().AddCheck<MembershipHealthCheck>("membership", tags: [OwnHealthChecks.Tag]);
         // Out-of-process clients need a table they can read. With neither, the application configures its own Orleans membership provider.
         if (options.ConnectionString.Length > 0) silo.UseDatabase(MembershipDialect.Create(options.Invariant, options.ConnectionString));
         else if (memory is not null) silo.Services.AddSingleton<IMembershipTable>(memory.Members);

@@ -28,7 +28,7 @@ internal static class StoreHosting
             replicated.Store.Connection.Claim = options.Claim;
         });
         options.Hosting.AddSiteStates(silo, options, password);
-        silo.Services.AddHealthChecks().AddCheck<StoreHealthCheck>("store");
+        silo.Services.AddHealthChecks().AddCheck<StoreHealthCheck>("store", tags: [OwnHealthChecks.Tag]);
         DefaultStorage.AddTo(silo.Services);
         return silo;
     }

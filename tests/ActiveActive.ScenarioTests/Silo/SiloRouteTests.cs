@@ -1,12 +1,36 @@
 using ActiveActive.Tests.Gateway;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Shop.Contracts;
 using Shop.Grains;
 
 namespace ActiveActive.Tests.Silo;
 
-/// <summary>A route of a silo reports the outcome of the whole request, not of its last call.</summary>
+/// <summary>The routes that an application serves from its silo.</summary>
 public sealed class SiloRouteTests
 {
+    [Fact]
+    public async Task Application_WithItsOwnAddressesAndAFailingCheck_ListensAndLosesOnlyItsRoutes()
+    {
+        string[] urls = [.. Enumerable.Range(0, 3).Select(_ => $"http://127.0.0.1:{FreePorts.Take()}")];
+        var builder = WebApplication.CreateSlimBuilder([$"--Kestrel:Endpoints:Gateways:Url={urls[0]}", $"--Silo:OperationsUrl={urls[2]}"]);
+        builder.Logging.ClearProviders();
+        builder.AddActiveActiveSilo().Services.AddHealthChecks().AddCheck("crm", () => HealthCheckResult.Unhealthy());
+        await using var app = builder.Build();
+        app.MapGet("/", () => 1);
+        app.Urls.Add(urls[0]);
+        app.Urls.Add(urls[1]);
+        await app.StartAsync(TestContext.Current.CancellationToken);
+        using var http = new HttpClient { Timeout = LastResort.Limit };
+
+        await Until.AnswerAsync("it to be ready", () => Answer.SendAsync(http, "GET", $"{urls[2]}/readyz"), answer => answer.Status == 200);
+        await Until.AnswerAsync(
+            "it to decline", () => Answer.SendAsync(http, "GET", urls[0], null, "ActiveActive-Health: decline"), one => one.Status == 503);
+
+        Assert.Equal(200, (await Answer.SendAsync(http, "GET", urls[0])).Status);
+        Assert.Equal(200, (await Answer.SendAsync(http, "GET", urls[1])).Status);
+        await app.StopAsync(TestContext.Current.CancellationToken);
+    }
+
     [Fact]
     public async Task Route_WhoseLastTransactionIsRefused_SaysNotAppliedOnlyIfNothingElseWas()
     {

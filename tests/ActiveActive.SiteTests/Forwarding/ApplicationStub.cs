@@ -26,6 +26,12 @@ internal sealed class ApplicationStub(string name, string? certificate = null, H
     /// <summary>Lets <c>/events</c> and <c>/poll</c> go on.</summary>
     public TaskCompletionSource Release { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Adds services for <see cref="Routes"/>.</summary>
+    public Action<IServiceCollection>? Services { get; init; }
+
+    /// <summary>Maps routes in place of the usual answers.</summary>
+    public Action<WebApplication>? Routes { get; init; }
+
     /// <summary>Starts a gateway of site a, and waits for the sites.</summary>
     public static async Task<RunningGateway> GatewayAsync(ShopGateway shop, params string[] settings)
     {
@@ -53,9 +59,11 @@ internal sealed class ApplicationStub(string name, string? certificate = null, H
                 if (certificate is not null) TlsSettings.Secure(listen, TlsCredentials.Follow(certificate, null, null), ServiceRoles.Any);
             });
         });
+        Services?.Invoke(builder.Services.AddKeyedSingleton(nameof(name), name));
         _app = builder.Build();
         _app.UseWebSockets();
-        _app.Run(ServeAsync);
+        if (Routes is null) _app.Run(ServeAsync);
+        else Routes(_app);
         await _app.StartAsync(TestContext.Current.CancellationToken);
         return this;
     }

@@ -41,8 +41,8 @@ public sealed class ForwardedRequestTests(ShopGateway shop)
             }.Select(answer.Text));
         Assert.Equal(isTls ? "HTTP/2" : "HTTP/1.1", answer.Text("protocol"));
         Assert.Equal(
-            ["a", "home", "one=1,two=2", null, null],
-            new[] { "Site", "Site-Reason", "Set-Cookie", "Session", "Cache-Control" }.Select(answer.Header));
+            ["a", "home", null, null], new[] { "Site", "Site-Reason", "Session", "Cache-Control" }.Select(answer.Header));
+        Assert.StartsWith("one=1,two=2,ActiveActive.Server=", answer.Header("Set-Cookie"), StringComparison.Ordinal);
         foreach (var line in new[]
         {
             "GET /", "HEAD /page", "GET /a%2Fb/%zz/%ff?q=%zz&r=a+b", "GET //a/../b/./c%41", "GET /shop/products", "GET /openapi/v1.json",

@@ -46,7 +46,7 @@ public sealed class ServerChoiceTests
         _choice.End(Begin()!.Value, isAnswered: false, _now);
 
         Assert.Equal(2, Begin(1));
-        Assert.Equal(0, _choice.Begin([A], [1], _now));
+        Assert.Equal(0, _choice.Begin([A], [1], _now)?.Number);
     }
 
     [Fact]
@@ -57,6 +57,23 @@ public sealed class ServerChoiceTests
         Assert.Equal([1, 0], Serve(2));
     }
 
+    [Fact]
+    public void Server_ThatIsAvoided_KeepsItsConnectionsButNotItsUsualCallers()
+    {
+        _choice.End(Begin()!.Value, isAnswered: false, _now);
+
+        Assert.Equal(new(0, IsOptional: false), _choice.Begin([A, B], [], _now, new(Owner: 0, Usual: 1)));
+        Assert.Equal(new(1, IsOptional: true), _choice.Begin([A, B], [], _now, new(Owner: null, Usual: 0)));
+        Assert.Equal(1, _choice.Begin([A, B], [0], _now, new(Owner: 0, Usual: null))?.Number);
+    }
+
+    [Fact]
+    public void Server_OfAnotherSiteThanThePolicyWants_IsNotWishedFor()
+    {
+        Assert.Equal(0, _choice.Begin([A, B], [], _now, new(Owner: null, Usual: 2))?.Number);
+        Assert.Equal(1, _choice.Begin([A], [], _now, new(Owner: 2, Usual: null))?.Number);
+    }
+
     [Theory]
     [InlineData(0, false, true)]
     [InlineData(1, false, false)]
@@ -65,7 +82,7 @@ public sealed class ServerChoiceTests
     public void Request_AfterItMayHaveArrived_GoesOnOnlyAsARead(int arrivals, bool isRepeatable, bool goesOn) =>
         Assert.Equal(goesOn, ServerChoice.MayGoOn(arrivals, isRepeatable));
 
-    private int? Begin(params int[] tried) => _choice.Begin([A, B], tried, _now);
+    private int? Begin(params int[] tried) => _choice.Begin([A, B], tried, _now)?.Number;
 
     private List<int> Serve(int requests)
     {

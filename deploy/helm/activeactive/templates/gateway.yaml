@@ -36,7 +36,7 @@ spec:
       {{- include "activeactive.pod" (list . .Values.gateway) | nindent 6 }}
       {{- include "activeactive.spread" (list . "gateway") | nindent 6 }}
       # On shutdown it reports not ready, keeps serving for leaveSeconds, then finishes in-flight calls. No preStop hook is needed.
-      terminationGracePeriodSeconds: {{ add .Values.gateway.leaveSeconds 20 }}
+      terminationGracePeriodSeconds: {{ add .Values.gateway.leaveSeconds 40 }}
       containers:
         - name: gateway
           {{- include "activeactive.container" (list . .Values.gateway) | nindent 10 }}

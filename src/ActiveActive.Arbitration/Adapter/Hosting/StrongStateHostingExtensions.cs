@@ -64,7 +64,7 @@ public static class StrongStateHostingExtensions
         services.AddSiteLinkHandler<ReminderCalls>(ReminderCalls.Name);
         services.AddSiteLinkHandler<FormerRemindersHandler>(FormerRemindersHandler.Name);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IStrongCallForwarder, SiteLinkCallForwarder>());
-        services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state");
+        services.AddHealthChecks().AddCheck<StrongStateHealthCheck>("strong-state", tags: [OwnHealthChecks.Tag]);
         builder.AddPlacement();
         services.AddSingleton<StrongRedirects>().AddSingleton<OneWayCalls>().AddSingleton<StatelessWorkers>();
         services.AddSingleton<IConfigureGrainTypeComponents>(provider => provider.GetRequiredService<StatelessWorkers>());

@@ -22,16 +22,19 @@ internal sealed class ServerChoice(IReadOnlyList<SiteId> sites)
     /// <param name="order">The sites that may serve the request, best first.</param>
     /// <param name="tried">The servers that have failed it.</param>
     /// <param name="now">Monotonic time.</param>
-    /// <returns>The server; null if none is left. Avoided ones come after those of all sites: they may be back.</returns>
-    public int? Begin(IReadOnlyList<SiteId> order, IReadOnlyCollection<int> tried, TimeSpan now)
+    /// <param name="wish">The servers that the request is tied to.</param>
+    /// <returns>Null if no server is left. Avoided ones come after those of all sites: they may be back.</returns>
+    public ChosenServer? Begin(IReadOnlyList<SiteId> order, IReadOnlyCollection<int> tried, TimeSpan now, ServerWish wish = default)
     {
-        if ((Best(order, tried, now) ?? Best(order, tried, TimeSpan.MaxValue)) is not { } chosen) return null;
+        var owner = wish.Owner is { } number && !tried.Contains(number) && order.Contains(_servers[number].Site) ? wish.Owner : null;
+        var well = owner is null ? Best(order, tried, now, wish.Usual) : null;
+        if ((owner ?? well ?? Best(order, tried, TimeSpan.MaxValue, wish.Usual)) is not { } chosen) return null;
         var server = _servers[chosen];
         server.Waiting++;
         server.Turn = ++_turn;
         // Other callers do not wait with the one that finds out whether it is back.
         if (server.AvoidedUntil is not null) server.AvoidedUntil = now + Avoidance;
-        return chosen;
+        return new(chosen, IsOptional: well is not null);
     }
 
     /// <summary>Ends an attempt.</summary>
@@ -49,8 +52,10 @@ internal sealed class ServerChoice(IReadOnlyList<SiteId> sites)
         return isWell != wasWell;
     }
 
-    /// <summary>In the first site that has one, the server with the fewest unanswered requests; so a frozen one gets few.</summary>
-    private int? Best(IReadOnlyList<SiteId> order, IReadOnlyCollection<int> tried, TimeSpan now)
+    /// <summary>
+    /// In the first site that has one: the caller's usual server, or that with the fewest unanswered requests, so a frozen one gets few.
+    /// </summary>
+    private int? Best(IReadOnlyList<SiteId> order, IReadOnlyCollection<int> tried, TimeSpan now, int? usual)
     {
         foreach (var site in order)
         {
@@ -59,6 +64,7 @@ internal sealed class ServerChoice(IReadOnlyList<SiteId> sites)
             {
                 var server = _servers[i];
                 if (server.Site != site || server.AvoidedUntil > now || tried.Contains(i)) continue;
+                if (i == usual) return i;
                 if (best is not { } other || server.Rank.CompareTo(_servers[other].Rank) < 0) best = i;
             }
 
@@ -83,3 +89,13 @@ internal sealed class ServerChoice(IReadOnlyList<SiteId> sites)
         public (int Waiting, long Turn) Rank => (Waiting, Turn);
     }
 }
+
+/// <summary>The servers that a request is tied to.</summary>
+/// <param name="Owner">The one that has its connection, and so is tried first even while it is avoided.</param>
+/// <param name="Usual">The one that has served its caller before.</param>
+internal readonly record struct ServerWish(int? Owner, int? Usual);
+
+/// <summary>The server of an attempt.</summary>
+/// <param name="Number">Which.</param>
+/// <param name="IsOptional">Whether another would do: it is neither a connection's owner nor the last resort.</param>
+internal readonly record struct ChosenServer(int Number, bool IsOptional);
