@@ -184,8 +184,9 @@ public static class ActiveActiveBuilderExtensions
             if (context.ExecutionContext.IsPublishMode) return;
             if (sites.Plan is not null)
                 foreach (var (key, value) in PlannedWorld.ClientSettings(sites.Planned($"gateway-{sites.Sites[0]}").Environment))
-                    // The site is only a default, which a later WithEnvironment may replace under either name.
-                    if (context.EnvironmentVariables.TryAdd(key, value) && key != "Gateway__Site")
+                    // The site is only a default, which a later WithEnvironment may replace under either name. Libraries of 0.2.0 would
+                    // refuse the secret under the prefix.
+                    if (context.EnvironmentVariables.TryAdd(key, value) && key is not ("Gateway__Site" or "WebKeys__SecretFile"))
                         context.EnvironmentVariables.TryAdd($"ActiveActive__{key}", value);
             var number = 0;
             foreach (var site in sites.Sites)

@@ -2,6 +2,7 @@ using ActiveActive;
 using ActiveActive.Gateway.Clusters;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Operations;
+using ActiveActive.Operations.Web;
 using ActiveActive.Security;
 using ActiveActive.Traffic;
 using ActiveActive.Transactions;
@@ -41,11 +42,22 @@ public static class ActiveActiveClient
         services.AddMultiClusterClient(options => warnings = Configure(options, services, configuration, connect));
         StartWarnings.Add(services, () => warnings);
         OperationsTelemetry.AddSources(services);
+        ApplicationHealth.AddTo(services);
         services.AddHostedService<FirstSite>();
+        WebKeysHosting.AddTo(services, () => ReadWebKeys(configuration));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WebStateWarnings>(provider, services));
         services.AddSingleton<IClusterClient>(provider => provider.GetRequiredService<MultiClusterClient>());
         services.AddSingleton<IGrainFactory>(provider => provider.GetRequiredService<IMultiClusterClient>());
         ClientTransactions.AddTo(services, configuration);
         return services;
+    }
+
+    private static WebKeysOptions ReadWebKeys(IConfiguration application)
+    {
+        var problems = new ConfigurationProblems();
+        var options = WebKeysOptions.Read(new(application, problems), problems);
+        problems.ThrowIfAny();
+        return options;
     }
 
     /// <returns>The warnings.</returns>

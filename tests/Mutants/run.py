@@ -14,6 +14,7 @@ from typing import NamedTuple
 ROOT = Path(__file__).resolve().parents[2]
 STRONG, SILO = "src/ActiveActive.Arbitration", "src/ActiveActive.Orleans.Core"
 REPLICATED, TRAFFIC = "src/ActiveActive.Replication", "src/ActiveActive.Traffic"
+WEB = "src/ActiveActive.Operations/Web"
 A_TEST_FAILED = 2
 PROJECTS = [f"ActiveActive.{kind}Tests" for kind in ("", "Site", "Scenario", "Tool", "Campaign", "World")]
 
@@ -314,6 +315,16 @@ MUTANTS = [
            "_view.Group(group).Record.HomeSite != home", "(MUTANT || CODE)"),
     Mutant("S33-moves-during-a-deploy", "Group_WhileSilosHaveDifferentHomes", f"{STRONG}/Core/Silo/SiloOwnership.Home.cs",
            "FindOtherHome(now) is not null", "(!MUTANT && CODE)"),
+    Mutant("T7-uses-a-key-that-others-lack", "Servers_EachMakeAFirstKey", f"{WEB}/Core/RingElements.cs",
+           "current is null ||", "MUTANT || CODE"),
+    Mutant("T7-makes-a-key-of-its-own", "Ring_InTheStore_OpensOnly", f"{WEB}/SharedKeyRing.cs",
+           "return _loaded.Task.IsCompleted ?", "return MUTANT || _loaded.Task.IsCompleted ?"),
+    Mutant("T8-ends-an-entry-early-after-a-takeover", "Entry_IsReadAtRandom", f"{SILO}/Web/Core/CachePage.cs",
+           "now > UsedBy &&", "!MUTANT && CODE"),
+    Mutant("T8-keeps-a-removed-entry", "Operations_FromBothSitesThroughAHandover", f"{SILO}/Web/CacheGrain.cs",
+           "entry.Key == key", "!MUTANT && CODE"),
+    Mutant("T9-leaves-a-connections-server", "Connection_WithoutCookies", "src/ActiveActive.Gateway/Application/Core/ServerChoice.cs",
+           "!tried.Contains(number) &&", "!MUTANT && CODE"),
     Mutant("V1-passes-a-prepared-state", "Marks_OfAnotherIncarnation", f"{SILO}/Views/Core/LogMarks.cs",
            "state.Place - 1", "MUTANT ? long.MaxValue : CODE"),
 ]

@@ -14,7 +14,8 @@ internal sealed record PlannedWorld(string Key, IReadOnlyList<PlannedProcess> Pr
     /// <summary>Those of a gateway's variables that <c>AddActiveActiveClient</c> needs.</summary>
     public static IEnumerable<KeyValuePair<string, string>> ClientSettings(IReadOnlyDictionary<string, string> gateway) =>
         gateway.Where(setting =>
-            setting.Key is "Gateway__Site" or "Gateway__ServiceId" || setting.Key.StartsWith("Clusters__", StringComparison.Ordinal));
+            setting.Key is "Gateway__Site" or "Gateway__ServiceId" or "WebKeys__SecretFile"
+            || setting.Key.StartsWith("Clusters__", StringComparison.Ordinal));
 }
 
 /// <summary>One process.</summary>

@@ -56,7 +56,7 @@ internal sealed class SettingsView : IConfiguration
     public static IReadOnlyList<string> Sections { get; } =
     [
         "Silo", "Sharing", "Membership", "Store", "Arbiter", "Strong", "FarSite", "Replication", "Streams", "SiteLink", "Faults", "Tls",
-        "Gateway", "Clusters", "Callers", "Operators", "Dns", "Drills", "World", "Testing",
+        "Gateway", "Clusters", "Callers", "Operators", "Dns", "Drills", "World", "Testing", "WebKeys",
     ];
 
     /// <inheritdoc/>

@@ -1,5 +1,6 @@
 using ActiveActive;
 using ActiveActive.Operations;
+using ActiveActive.Operations.Web;
 using ActiveActive.Silo;
 using ActiveActive.Silo.InMemory;
 using ActiveActive.Transactions;
@@ -33,6 +34,7 @@ public static class ActiveActiveSilo
         BuiltWebAssets.UseIfNamed(builder);
         builder.Extend(configure);
         StartupTasks.ExpectCalls(builder.Services);
+        WebKeysHosting.AddTo(builder.Services, () => settings.WebKeys);
         // An in-process site needs no shared membership table, and must not join other silos.
         if (memory is not null) builder.Services.AddSingleton<IMembershipTable>(memory.Members);
         builder.Services.RequireMembership();

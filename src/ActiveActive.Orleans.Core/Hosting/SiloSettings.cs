@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using ActiveActive.Operations;
+using ActiveActive.Operations.Web;
 using ActiveActive.Security;
 using ActiveActive.Silo.InMemory;
 using ActiveActive.SiteLink;
@@ -34,6 +35,9 @@ public sealed record SiloSettings(
 
     /// <summary>Section <c>FarSite</c>.</summary>
     internal FarSiteSection FarSite { get; init; } = new();
+
+    /// <summary>Section <c>WebKeys</c>.</summary>
+    internal WebKeysOptions WebKeys { get; init; } = new();
 
     /// <summary>The other sites, as section <c>SiteLink</c> names them.</summary>
     public IReadOnlyCollection<SiteId> Peers { get; init; } = [];
@@ -104,6 +108,7 @@ public sealed record SiloSettings(
         new OptionHelp("SiteLink:Peers:{site}:{n}", "",
             "https://host:port of the other site's silos, or of a load balancer in front of them"),
         .. TlsSettings.Help,
+        .. OptionsSection.Describe<WebKeysOptions>(WebKeysOptions.Section),
         .. OptionsSection.Describe<FaultOptions>("Faults"),
     ]);
 
@@ -129,6 +134,7 @@ public sealed record SiloSettings(
         var sharing = OptionsSection.Bind<SharingOptions>(configuration, "Sharing", problems);
         var faults = OptionsSection.Bind<FaultOptions>(configuration, "Faults", problems);
         var tls = TlsSettings.Read(configuration, ServiceRoles.Silo, problems);
+        var webKeys = WebKeysOptions.Read(configuration, problems);
 
         // The link validates its own values; this only finds what a binder silently ignores.
         var link = OptionsSection.Bind<SiteLinkOptions>(configuration, "SiteLink", problems);
@@ -165,6 +171,7 @@ public sealed record SiloSettings(
             Streams = streams,
             Sharing = sharing,
             FarSite = far,
+            WebKeys = webKeys,
             Peers = memory?.Others ?? [.. link.Peers.Keys.Select(SiteId.Parse)],
             Memory = memory,
         };

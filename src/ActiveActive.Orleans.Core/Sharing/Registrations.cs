@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Operations.Web;
 using ActiveActive.Replication;
 using Orleans.BroadcastChannel;
 using Orleans.Services;
@@ -48,6 +49,10 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         .Select(type => !GrainSharing.IsOfRuntime(type) ? type.FullName
             : type.Name.EndsWith("FilterWrapper", StringComparison.Ordinal) ? "a delegate" : null)
         .OfType<string>().Distinct();
+
+    /// <summary>What its web application keeps. Hubs are looked for beside its grains.</summary>
+    public IEnumerable<WebState> Web(IServiceProvider provider, IEnumerable<Type> grains) =>
+        WebStateReport.Read(services, provider, grains.Select(grain => grain.Assembly), isDeployed: settings.HasOtherSites);
 
     public MembershipUse Membership => field ??= new(services);
 

@@ -31,6 +31,7 @@ internal sealed class SharingCheck(
         foreach (var name in options.Strong.Except(known))
             yield return Unknown("Strong", name, "grain class, or namespace or assembly of a grain class,", known);
         known.UnionWith(registered.LocalNames);
+        known.UnionWith(registered.Web(services, grains.Classes).Select(part => part.Setting));
         known.UnionWith(grains.Classes.SelectMany(GrainSharing.NamesOf).Select(GrainReport.MembershipSetting));
         foreach (var name in options.SiteLocal.Except(known))
             yield return Unknown(

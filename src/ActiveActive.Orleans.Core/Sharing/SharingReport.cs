@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Operations.Web;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Streams;
 using Orleans.Providers;
@@ -44,6 +45,7 @@ internal sealed partial class SharingReport(
             .. registered.Streams.Select(OfStream),
             .. registered.Channels.Select(OfChannel),
             .. OfDurable([.. classes.Where(grain => grain.NeedsCollections).Select(grain => grain.Name)]),
+            .. registered.Web(services, grains.Classes).Select(OfWeb),
         ];
     }
 
@@ -54,6 +56,9 @@ internal sealed partial class SharingReport(
     private SharingEntry PerSite(string kind, string name, string setting, string warning) => Options.SiteLocal.Contains(setting)
         ? new(kind, name, $"per site (Sharing:SiteLocal has {setting})")
         : new(kind, name, "per site", $"{warning} If this is intended, add '{setting}' to Sharing:SiteLocal.");
+
+    private SharingEntry OfWeb(WebState part) => part.Warning is null ? new("web", part.Name, part.How)
+        : PerSite("web", part.Name, part.Setting, part.Warning) with { How = part.How };
 
     private SharingEntry OfGrainService(Type service)
     {

@@ -7,7 +7,9 @@ namespace ActiveActive.Tests.Sharing;
 internal static class FrontEnds
 {
     /// <summary>Starts an application with <c>AddActiveActiveClient</c>, whose home is site a.</summary>
-    public static async Task<WebApplication> StartAsync(ScriptedSites sites, Action<IClientBuilder>? configure = null)
+    public static async Task<WebApplication> StartAsync(
+        ScriptedSites sites, Action<IClientBuilder>? configure = null, Action<WebApplicationBuilder>? add = null,
+        Action<WebApplication>? map = null)
     {
         var builder = WebApplication.CreateSlimBuilder(
         [
@@ -15,6 +17,7 @@ internal static class FrontEnds
             "--Gateway:ProbeTimeout=1m",
         ]);
         builder.Logging.ClearProviders();
+        add?.Invoke(builder);
         builder.Services.AddActiveActiveClient(builder.Configuration, (site, client) =>
         {
             var silo = (site == sites.A.Id ? sites.A : sites.B).Services.GetRequiredService<ILocalSiloDetails>();
@@ -22,6 +25,7 @@ internal static class FrontEnds
             configure?.Invoke(client);
         });
         var app = builder.Build();
+        map?.Invoke(app);
         await app.StartAsync();
         foreach (var site in new[] { sites.A, sites.B })
             await app.Services.GetRequiredService<IMultiClusterClient>().WaitForSiteAsync(site.Id, LastResort.Limit);

@@ -11,6 +11,7 @@ public sealed partial class OrleansInternalsTests
         "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
         "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ReceivedReferences", "SdkState", "SharedImports", "StateCollections",
         "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "TableTrial", "VisibleLogs",
+        "WebKeysHosting", "WebStateReport",
     ];
 
     [Fact]

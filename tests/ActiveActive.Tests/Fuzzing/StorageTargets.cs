@@ -1,10 +1,12 @@
 using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Operations.Web.Core;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Silo.Export;
 using ActiveActive.Silo.Import;
 using ActiveActive.Silo.Journals;
 using ActiveActive.Silo.Streams;
+using ActiveActive.Silo.Web.Core;
 using ActiveActive.Tests.Formats;
 using ActiveActive.Tests.Sharing;
 using static ActiveActive.Tests.Formats.Capture;
@@ -30,6 +32,8 @@ internal static class StorageTargets
         Codec("import-inventory", SamplesOf("import-inventory"), b => SiteInventory.Decode(b), i => i.Encode(), typeof(JsonException)),
         Codec("import-progress", SamplesOf("import-progress"), b => SiteImport.Decode(b), i => i.Encode(), typeof(JsonException)),
         Codec("export-part", SamplesOf("export-part"), b => WrittenPart.Decode(b), part => part.Encode(), typeof(JsonException)),
+        new("web-keys", SamplesOf("web-keys"), b => RingSeal.TryOpen(b, WebFormatTests.Secret), typeof(FormatException)),
+        new("cache-page", SamplesOf("cache-page"), b => CachePage.Decode(b), typeof(FormatException)),
         new("paged-page", SamplesOf("paged-page"), b => LogPage.Decode(b), typeof(FormatException)),
         new("paged-head", SamplesOf("paged-head"), b => LogHead.Decode(b), typeof(FormatException)),
         new("paged-snapshot", SamplesOf("paged-snapshot"), b => JournalSnapshot.Decode(b), typeof(FormatException)),

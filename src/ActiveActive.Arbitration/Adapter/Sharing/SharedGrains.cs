@@ -34,7 +34,8 @@ internal sealed class SharedGrains(IOptions<SharingOptions> options, IOptions<Gr
     /// <summary>Whether calls to a class wait for its next owner: ordinary Orleans code has no retries. Operators' calls do not wait.
     /// </summary>
     public bool AwaitsOwner(Type grainClass) => Of(grainClass) is { Activations: GrainActivations.Single, SharesStorage: true }
-        && (!GrainSharing.IsOfRuntime(grainClass) || (Options.Default == SharingMode.Strong && grainClass != typeof(GroupOutboxGrain)));
+        && (!GrainSharing.IsOfRuntime(grainClass) || grainClass.IsDefined(typeof(AwaitsOwnerAttribute), inherit: false)
+            || (Options.Default == SharingMode.Strong && grainClass != typeof(GroupOutboxGrain)));
 
     /// <summary>Whether strong state stands in for a state's provider, unless that is kept. Libraries also make up ids.</summary>
     public bool Shares(GrainId grain, string state) =>

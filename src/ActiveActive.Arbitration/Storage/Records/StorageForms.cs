@@ -24,6 +24,9 @@ internal sealed class StorageForms(IServiceProvider services, IGrainStorageSeria
     /// <summary>The form of a state that was cleared and must not be imported again.</summary>
     public static byte[] Cleared => [Format, Nothing];
 
+    /// <summary>Begins bytes that only their grain can read. Any release takes them for a state of some serializer.</summary>
+    public static ReadOnlySpan<byte> OpaqueMark => [Format, OwnSerializer];
+
     // Resolved late: serializers need grain references, which need much of the silo.
     private IGrainStorageSerializer Own => field ??= serializer ?? services.GetRequiredService<IGrainStorageSerializer>();
 
@@ -32,6 +35,11 @@ internal sealed class StorageForms(IServiceProvider services, IGrainStorageSeria
 
     private IGrainStorageSerializer Binary =>
         field ??= Own as OrleansGrainStorageSerializer ?? ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services);
+
+    /// <summary>What follows the <see cref="OpaqueMark"/>.</summary>
+    /// <exception cref="FormatException">There is none.</exception>
+    public static ReadOnlyMemory<byte> OpaqueIn(ReadOnlyMemory<byte> stored) =>
+        stored.Span.StartsWith(OpaqueMark) ? stored[OpaqueMark.Length..] : throw new FormatException("it is another kind of state.");
 
     /// <summary>Whether a stored form is a state, and not the mark of a cleared one.</summary>
     public static bool HasState(ReadOnlySpan<byte> stored) => stored is not ([] or [Format, Nothing] or [StateCodec.Format, .., (byte)' ']);

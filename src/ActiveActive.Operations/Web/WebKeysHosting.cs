@@ -1,0 +1,75 @@
+using System.Xml.Linq;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+using Microsoft.AspNetCore.DataProtection.XmlEncryption;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans;
+
+namespace ActiveActive.Operations.Web;
+
+/// <summary>Shares the key ring of an application that uses data protection and has chosen no place for its keys.</summary>
+internal static class WebKeysHosting
+{
+    /// <summary>Call it after the service that starts Orleans has been added.</summary>
+    /// <param name="services">The application's services, to which it may add data protection before or afterwards.</param>
+    /// <param name="read">Reads the settings, when data protection is first used.</param>
+    public static void AddTo(IServiceCollection services, Func<WebKeysOptions> read)
+    {
+        services.AddSingleton(_ => read()).AddSingleton(CreateRing);
+        services.AddOptions<KeyManagementOptions>().PostConfigure<IServiceProvider>((keys, provider) =>
+        {
+            if (keys.XmlRepository is not null || provider.GetRequiredService<WebKeysOptions>().SecretFile.Length == 0) return;
+            keys.XmlRepository = provider.GetRequiredService<SharedKeyRing>();
+            // The whole ring is sealed. Without an encryptor, ASP.NET would warn that keys may be stored in plain text.
+            keys.XmlEncryptor ??= new NullXmlEncryptor();
+        });
+        if (services.All(one => one.ServiceType != typeof(IKeyManager) || IsOfAspNet(one))) services.AddSingleton(CreateManager);
+        // ASP.NET reads the ring as it starts, which needs the grains.
+        foreach (var loader in services.Where(one => one.ServiceType == typeof(IHostedService) && IsOfAspNet(one)).ToArray())
+        {
+            services.Remove(loader);
+            services.Add(loader);
+        }
+    }
+
+    private static bool IsOfAspNet(ServiceDescriptor service) =>
+        !service.IsKeyedService && service.ImplementationType?.Assembly == typeof(XmlKeyManager).Assembly;
+
+    private static TimeProvider ClockOf(IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
+
+    private static IKeyManager CreateManager(IServiceProvider services)
+    {
+        return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository is SharedKeyRing ring
+            ? new SharedKeyManager(Create, ring, services.GetRequiredService<IDataProtectionProvider>, ClockOf(services)) : Create();
+
+        IKeyManager Create() => ActivatorUtilities.CreateInstance<XmlKeyManager>(services);
+    }
+
+    private static SharedKeyRing CreateRing(IServiceProvider services)
+    {
+        var (options, loggers) = (services.GetRequiredService<WebKeysOptions>(), services.GetRequiredService<ILoggerFactory>());
+        SharedKeyRing.ReadSecret(options.SecretFile);
+        return new(
+            options, () => services.GetRequiredService<IGrainFactory>().GetGrain<IWebKeysGrain>(options.Name), ReadEarlier(options),
+            ClockOf(services), loggers.CreateLogger<SharedKeyRing>());
+    }
+
+    /// <summary>By default from ASP.NET's own folder, which servers may have shared without any code.</summary>
+    private static IReadOnlyCollection<XElement> ReadEarlier(WebKeysOptions options)
+    {
+        var folder = options.ImportFolder.Length > 0 ? new(options.ImportFolder) : FileSystemXmlRepository.DefaultKeyStorageDirectory;
+        if (folder is not { Exists: true }) return [];
+        try
+        {
+            return [.. folder.EnumerateFiles("*.xml").Select(file => XElement.Load(file.FullName))];
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Xml.XmlException)
+        {
+            throw new ConfigurationException("WebKeys:ImportFolder", folder.FullName, $"a key file cannot be read: {error.Message}");
+        }
+    }
+}

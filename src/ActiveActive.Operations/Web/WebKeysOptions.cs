@@ -1,0 +1,33 @@
+using System.ComponentModel;
+
+namespace ActiveActive.Operations.Web;
+
+/// <summary>Section <c>WebKeys</c>: the key ring that all web servers share.</summary>
+internal sealed class WebKeysOptions
+{
+    public const string Section = "WebKeys";
+
+    private const int MostNameLength = 64;
+
+    [Description("file with the secret that seals ASP.NET's shared key ring, the same everywhere; empty: each server keeps its own keys")]
+    public string SecretFile { get; set; } = "";
+
+    [Description("folder with the application's earlier key files, which are added to the ring; by default ASP.NET's own")]
+    public string ImportFolder { get; set; } = "";
+
+    [Description("name of the ring; another one begins anew, and signs everybody out")]
+    public string Name { get; set; } = "default";
+
+    /// <summary>Reads and validates the section.</summary>
+    public static WebKeysOptions Read(SettingsView configuration, ConfigurationProblems problems)
+    {
+        var options = OptionsSection.Bind<WebKeysOptions>(configuration, Section, problems);
+        problems.Require(
+            options.Name.Length is > 0 and <= MostNameLength && options.Name.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'),
+            "WebKeys:Name", options.Name, $"1 to {MostNameLength} letters, digits and hyphens.");
+        problems.Require(
+            options.ImportFolder.Length == 0 || (options.SecretFile.Length > 0 && Directory.Exists(options.ImportFolder)),
+            "WebKeys:ImportFolder", options.ImportFolder, "name a folder that exists, and set WebKeys:SecretFile too.");
+        return options;
+    }
+}

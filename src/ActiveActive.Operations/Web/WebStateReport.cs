@@ -1,0 +1,75 @@
+using System.Reflection;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.Session;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace ActiveActive.Operations.Web;
+
+/// <summary>Says what a web application keeps in one server. It creates no cache or backplane, which might connect.</summary>
+internal static class WebStateReport
+{
+    /// <param name="services">The application's services.</param>
+    /// <param name="provider">The same, built.</param>
+    /// <param name="assemblies">Where its hubs may be, besides its program. They are mapped too late to be seen.</param>
+    /// <param name="isDeployed">Whether these are the settings of more than one server. Otherwise a deployment may add the secret.</param>
+    public static IEnumerable<WebState> Read(
+        IServiceCollection services, IServiceProvider provider, IEnumerable<Assembly> assemblies, bool isDeployed)
+    {
+        if (Last(typeof(IDataProtectionProvider)) is not null) yield return OfKeys(provider, isDeployed);
+        if (Last(typeof(ISessionStore)) is not null)
+            yield return Last(typeof(IDistributedCache))?.ImplementationType != typeof(MemoryDistributedCache)
+                ? new("session", "in the application's IDistributedCache")
+                : new("session", "in one server's memory",
+                    "Users lose it in each release and failover. Call builder.Services.AddActiveActiveCache().");
+        if (Last(typeof(HubLifetimeManager<>)) is not { } backplane) yield break;
+        foreach (var hub in assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>().Distinct().SelectMany(HubsIn))
+            yield return backplane.ImplementationType != typeof(DefaultHubLifetimeManager<>)
+                || Last(typeof(HubLifetimeManager<>).MakeGenericType(hub)) is not null
+                    ? new(hub.Name, "a hub with a backplane")
+                    : new(hub.Name, "a hub without a backplane",
+                        "A message to a group, a user or all reaches only the clients of the server that sends it. Add a backplane.");
+
+        ServiceDescriptor? Last(Type type) => services.LastOrDefault(one => one.ServiceType == type && !one.IsKeyedService);
+    }
+
+    private static WebState OfKeys(IServiceProvider provider, bool isDeployed)
+    {
+        const string Name = "data-protection";
+        return provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository switch
+        {
+            SharedKeyRing => new(Name, "one key ring in strong state (WebKeys:SecretFile)"),
+            not null => new(Name, "the application's own repository, which all servers of all sites must reach"),
+            null => new(Name, "one key ring once WebKeys:SecretFile is set, as deploy and the launcher do", !isDeployed ? null
+                : "Each server has its own keys, so users are signed out in each release and failover. Set WebKeys:SecretFile."),
+        };
+    }
+
+    private static IEnumerable<Type> HubsIn(Assembly assembly)
+    {
+        Type?[] types;
+        try
+        {
+            types = assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException partly)
+        {
+            types = partly.Types;
+        }
+
+        return types.OfType<Type>().Where(type => type is { IsAbstract: false, IsGenericType: false } && type.IsSubclassOf(typeof(Hub)));
+    }
+}
+
+/// <summary>One part of a web application in a <see cref="WebStateReport"/>.</summary>
+/// <param name="Name">Which.</param>
+/// <param name="How">Where it is kept.</param>
+/// <param name="Warning">What goes wrong with several servers, and the remedy; null if nothing does.</param>
+internal sealed record WebState(string Name, string How, string? Warning = null)
+{
+    /// <summary>Its name in <c>Sharing:SiteLocal</c>.</summary>
+    public string Setting => $"web:{Name}";
+}

@@ -1,0 +1,34 @@
+using ActiveActive.Operations.Web;
+using Microsoft.AspNetCore.SignalR;
+
+namespace ActiveActive.Tests.Web;
+
+/// <summary>What an application keeps in one server is named.</summary>
+public sealed class WebStateReportTests
+{
+    [Fact]
+    public void Application_WithItsDefaults_IsWarnedOfItsSessionAndHubAndOnceDeployedOfItsKeys()
+    {
+        Assert.Equal(["session", "Talk"], WarnedOf(_ => { }, isDeployed: false));
+        Assert.Equal(["data-protection", "session", "Talk"], WarnedOf(_ => { }, isDeployed: true));
+    }
+
+    [Fact]
+    public void Application_WithTheCacheAndABackplane_IsNot() => Assert.Empty(WarnedOf(
+        services => services.AddActiveActiveCache().AddSingleton(typeof(HubLifetimeManager<>), typeof(Backplane<>)), isDeployed: false));
+
+    private static string[] WarnedOf(Action<IServiceCollection> add, bool isDeployed)
+    {
+        var services = new ServiceCollection().AddLogging().AddDistributedMemoryCache().AddSession();
+        services.AddSignalR();
+        add(services);
+        using var provider = services.BuildServiceProvider();
+        var report = WebStateReport.Read(services, provider, [typeof(Talk).Assembly], isDeployed);
+        return [.. report.Where(part => part.Warning is not null).Select(part => part.Name)];
+    }
+
+    private sealed class Talk : Hub;
+
+    private sealed class Backplane<THub>(ILogger<DefaultHubLifetimeManager<THub>> logger) : DefaultHubLifetimeManager<THub>(logger)
+        where THub : Hub;
+}
