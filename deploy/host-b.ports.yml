@@ -70,7 +70,8 @@ services:
 
   gateway-b:
     <<: *elsewhere
-    ports: ["${HOST_B:?set HOST_A, HOST_B and HOST_W in .env}:8090:8090"]
+    # Also on site a's port, since DNS can fail over only to the same one.
+    ports: ["${HOST_B:?set HOST_A, HOST_B and HOST_W in .env}:8090:8090", "${PUBLISH_ADDRESS:-127.0.0.1}:18080:8080"]
 
   operator:
     <<: *elsewhere

@@ -94,7 +94,7 @@ def on_three_hosts(user: User) -> None:
     (user.folder / "tools/ssh").write_text(SSH)
     (user.folder / "tools/ssh").chmod(0o755)
     user.environment["HOSTS"] = f"{user.folder}/hosts"
-    write_deployment(user, f"{DEPLOY} --hosts {','.join(HOSTS)}", [(HOSTS[0], 18080), (HOSTS[1], 28080)])
+    write_deployment(user, f"{DEPLOY} --hosts {','.join(HOSTS)}", [(HOSTS[0], 18080), (HOSTS[1], 18080)])
     user.type(PAGE, "deploy/update")
     secrets = {host: os.listdir(user.folder / "hosts" / host / "activeactive/orders/secrets") for host in HOSTS}
     assert list(secrets.values()) == [["a"], ["b"], ["w"]], f"the hosts have the secrets {secrets}"

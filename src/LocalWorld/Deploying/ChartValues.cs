@@ -5,6 +5,8 @@ namespace ActiveActive.LocalWorld.Deploying;
 /// <summary>The Helm chart's values for an application. Pure.</summary>
 internal static class ChartValues
 {
+    private const string WebKeys = "{ WebKeys__SecretFile: /secrets/web-keys.secret }";
+
     /// <summary>Those that only the user knows. The chart names each that is still empty.</summary>
     public static string ToFillIn(DeploymentPlan deployment)
     {
@@ -57,8 +59,8 @@ internal static class ChartValues
             {{string.Concat(sites)}}image: { registry: "{{choices.Registry}}", tag: "{{deployment.Tag}}" }
             secrets: { name: {{name}}-silo }
             tls: { enabled: true, gatewaySecret: {{name}}-gateway }
-            silo: { image: {{name}}-silo, replicas: {{choices.Silos}}, siteLink: *private }
-            front: { image: {{name}}-front, secret: {{name}}-front }
+            silo: { image: {{name}}-silo, replicas: {{choices.Silos}}, siteLink: *private, settings: {{WebKeys}} }
+            front: { image: {{name}}-front, secret: {{name}}-front, settings: {{WebKeys}} }
             gateway: { image: {{name}}-gateway, admin: *private }
             groups: { image: {{name}}-operator, count: {{deployment.Application.Groups}} }
             monitoring: { podMonitor: {{Flag(choices.Monitoring)}}, rules: {{Flag(choices.Monitoring)}} }

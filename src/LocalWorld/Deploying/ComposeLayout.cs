@@ -12,6 +12,10 @@ namespace ActiveActive.LocalWorld.Deploying;
 internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 {
     private const string Witness = "w";
+
+    /// <summary>Without the prefix, under which libraries of 0.2.0 would refuse it.</summary>
+    private const string WebKeys = "  WebKeys__SecretFile: /secrets/web-keys.secret";
+
     private const int PagesPort = 8080;
     private const int LinkPort = 8443;
     private const int OperationsPort = 8081;
@@ -92,7 +96,7 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
         if (deployment.FrontProgram is not null)
             Add($"front-{site}", $"front-{site}",
                 [
-                    .. Image("front"), Settings("front", site), "environment:", .. Caller(site), .. Pages(),
+                    .. Image("front"), Settings("front", site), "environment:", .. Caller(site), .. Pages(), WebKeys,
                     After($"sql-{site}"), Publish((PagesPorts, PagesPort)), On("site-a", "site-b"), Elsewhere(),
                 ]);
         AddGateway(site);
@@ -130,7 +134,7 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
                 .. Silos.Select(n => Setting(
                     $"SiteLink__Peers__{other}__{n - 1}", $"https://silo-{other}-{n}:{(host is null ? LinkPort : LinkPorts + n)}")),
                 deployment.Hub() is null ? Setting("Replication__Enabled", "false") : null,
-                .. servesPages ? Pages() : [],
+                .. servesPages ? Pages() : [], WebKeys,
                 After(StoresOf(site)), Publish([.. ports]), Elsewhere(),
                 host is null ? $"networks: {{ site-{site}: {{ ipv4_address: {address} }}, intersite: {{}} }}" : null,
             ]);
@@ -141,8 +145,18 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
             .. Image("gateway"), Settings("gateway", site), "environment:", .. Caller(site), Setting("Gateway__Name", $"gateway-{site}"),
             .. Sites.Select(of => Setting($"Gateway__Application__{of}", string.Join(
                 ',', ServersOf(of).Select(server => $"https://{server.Service}:{(IsHere(of) ? PagesPort : server.Published)}")))),
-            Data($"gateway-{site}", "/data"), After($"sql-{site}"), Publish((8090, 8090)), On("site-a", "site-b"), Elsewhere(),
+            Data($"gateway-{site}", "/data"), After($"sql-{site}"), On("site-a", "site-b"), Elsewhere(),
+            host == "b" ? PortsOfSecondGateway() : Publish((8090, 8090)),
         ]);
+
+    /// <summary>DNS can fail over only to the same port. The template's own stay, since callers may use them.</summary>
+    private string PortsOfSecondGateway()
+    {
+        const string Callers = "${PUBLISH_ADDRESS:-127.0.0.1}";
+        const string Operators = "${ADMIN_ADDRESS:-127.0.0.1}";
+        return $"ports: !override [\"{Callers}:18080:8080\", \"{Callers}:28080:8080\", \"{Operators}:28090:8090\", "
+            + $"\"{Operators}:28100:28100\", \"{AddressOf("b")}:8090:8090\"]";
+    }
 
     private string[] Caller(string site) =>
         [Setting("Gateway__ServiceId", deployment.Application.ServiceId!), Setting("Gateway__Site", site)];

@@ -42,7 +42,7 @@ internal static partial class DeploymentFiles
         DeploymentTarget.Kubernetes =>
             ([$"https://{choices.Domain}"], [.. Sites.Select(site => $"https://admin-{site}.{choices.Domain}:8090")]),
         DeploymentTarget.ThreeHosts => (
-            [$"https://{choices.Hosts[0]}:18080", $"https://{choices.Hosts[1]}:28080"],
+            [$"https://{choices.Hosts[0]}:18080", $"https://{choices.Hosts[1]}:18080"],
             [$"https://{choices.Hosts[0]}:8090", $"https://{choices.Hosts[1]}:8090"]),
         _ => (["https://127.0.0.1:18080", "https://127.0.0.1:28080"], ["https://127.0.0.1:18090", "https://127.0.0.1:28090"]),
     };

@@ -1,5 +1,6 @@
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Roles;
+using ActiveActive.Operations;
 
 namespace ActiveActive.LocalWorld.Launch;
 
@@ -22,6 +23,8 @@ internal static class OwnPrograms
         var isOwn = program is not null || (plan.Options.OnlyPlanned && process.Role is ProcessRole.Silo or ProcessRole.Gateway);
         if (isOwn && PrefixedSettings.AreReadBy(program))
             process = process with { Environment = PrefixedSettings.Of(process.Environment, given) };
+        if (isOwn || (process.Role == ProcessRole.Gateway && plan.Options.SiloProgram is not null))
+            process = process with { Environment = WithWebKeys(process.Environment, plan) };
         if (program is null) return process;
         var settings = FilesOf(Path.GetFullPath(program), Environment.CurrentDirectory);
         // Without a prefix it wins over an address in appsettings.json, which the silos cannot share.
@@ -42,6 +45,15 @@ internal static class OwnPrograms
         var assets = Path.ChangeExtension(program, "staticwebassets.runtime.json");
         if (File.Exists(assets)) settings["ASPNETCORE_STATICWEBASSETS"] = assets;
         return settings;
+    }
+
+    /// <summary>A gateway gets it for the front ends, whose settings are taken from there.</summary>
+    private static Dictionary<string, string> WithWebKeys(IReadOnlyDictionary<string, string> settings, WorldPlan plan)
+    {
+        OperationsKeyFile.ReadOrCreate(plan.Folder.WebKeysFile);
+        var all = new Dictionary<string, string>(settings, StringComparer.OrdinalIgnoreCase);
+        all.TryAdd("WebKeys__SecretFile", plan.Folder.WebKeysFile);
+        return all;
     }
 
     /// <summary>Only a site's first silo gets a known port: the block has too few for all.</summary>

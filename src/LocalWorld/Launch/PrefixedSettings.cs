@@ -31,7 +31,8 @@ internal static class PrefixedSettings
         foreach (var (key, value) in variables)
         {
             var section = key.Split("__")[0];
-            if (written.Contains(key) || !SettingsView.Sections.Contains(section)) moved[key] = value;
+            // Under the prefix, libraries of 0.2.0 would refuse the section WebKeys.
+            if (written.Contains(key) || section == "WebKeys" || !SettingsView.Sections.Contains(section)) moved[key] = value;
             else if (!written.Contains(Prefix + key))
             {
                 moved[Prefix + key] = value;

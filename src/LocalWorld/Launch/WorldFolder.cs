@@ -32,6 +32,9 @@ internal sealed class WorldFolder : IDisposable
     /// <summary>The key that signs replication events, the same for both sites.</summary>
     public string ReplicationKeyFile => System.IO.Path.Combine(Path, "replication.key");
 
+    /// <summary>The secret that seals the key ring of the user's web applications.</summary>
+    public string WebKeysFile => System.IO.Path.Combine(Path, "web-keys.secret");
+
     /// <summary>The site link's certificates.</summary>
     public string Certificates => System.IO.Path.Combine(Path, "certs");
 
