@@ -52,7 +52,8 @@ public sealed class FrontEndTests
     public async Task Events_HaveReferences_TheyFailOverOnlyIfTheStreamDoes()
     {
         await using var sites = await ScriptedSites.StartSharedAsync(
-            silo => silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news").AddMemoryStreams("local"),
+            silo => silo.AddMemoryGrainStorage(Paged.Provider).AddMemoryGrainStorage("PubSubStore")
+                .AddMemoryStreams("news").AddMemoryStreams("local"),
             ("Sharing:SiteLocal:0", "stream:local"));
         await using var app = await FrontEnds.StartAsync(sites, client => client.AddMemoryStreams("news").AddMemoryStreams("local"));
         var client = app.Services.GetRequiredService<IClusterClient>();
