@@ -89,7 +89,7 @@ internal sealed class DeployCommand
             "making the secrets, which needs openssl,",
             [
                 "env", "SECURITY=tls", "OWNER=anybody", $"FRONT_END={(deployment.FrontProgram is null ? "" : "yes")}", "EVERY=",
-                $"GATEWAY_NAMES={string.Join(',', deployment.GatewayNames())}",
+                "WEB_KEYS=yes", $"GATEWAY_NAMES={string.Join(',', deployment.GatewayNames())}",
                 "sh", folder.PathOf($"{DeploymentFiles.Hidden}/make-secrets"), folder.PathOf("secrets/authority"),
                 .. DeploymentChoices.Sites.Append("w").Select(site => $"{site}={folder.PathOf($"secrets/{site}")}"),
             ],
