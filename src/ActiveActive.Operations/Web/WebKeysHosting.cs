@@ -53,9 +53,12 @@ internal static class WebKeysHosting
     {
         var (options, loggers) = (services.GetRequiredService<WebKeysOptions>(), services.GetRequiredService<ILoggerFactory>());
         SharedKeyRing.ReadSecret(options.SecretFile);
-        return new(
+        var ring = new SharedKeyRing(
             options, () => services.GetRequiredService<IGrainFactory>().GetGrain<IWebKeysGrain>(options.Name), ReadEarlier(options),
             ClockOf(services), loggers.CreateLogger<SharedKeyRing>());
+        // A silo that is stopping takes no calls, and the keys that are known serve the last requests.
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(ring.Dispose);
+        return ring;
     }
 
     /// <summary>By default from ASP.NET's own folder, which servers may have shared without any code.</summary>

@@ -1,4 +1,6 @@
 using System.Reflection;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
 using Microsoft.AspNetCore.Session;
@@ -26,12 +28,10 @@ internal static class WebStateReport
                 : new("session", "in one server's memory",
                     "Users lose it in each release and failover. Call builder.Services.AddActiveActiveCache().");
         if (Last(typeof(HubLifetimeManager<>)) is not { } backplane) yield break;
-        foreach (var hub in assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>().Distinct().SelectMany(HubsIn))
-            yield return backplane.ImplementationType != typeof(DefaultHubLifetimeManager<>)
-                || Last(typeof(HubLifetimeManager<>).MakeGenericType(hub)) is not null
-                    ? new(hub.Name, "a hub with a backplane")
-                    : new(hub.Name, "a hub without a backplane",
-                        "A message to a group, a user or all reaches only the clients of the server that sends it. Add a backplane.");
+        Assembly[] own = [.. assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>().Distinct()];
+        var hasBackplane = backplane.ImplementationType != typeof(DefaultHubLifetimeManager<>);
+        foreach (var hub in own.SelectMany(HubsIn))
+            yield return OfHub(hub, hasBackplane || Last(typeof(HubLifetimeManager<>).MakeGenericType(hub)) is not null, own);
 
         ServiceDescriptor? Last(Type type) => services.LastOrDefault(one => one.ServiceType == type && !one.IsKeyedService);
     }
@@ -46,6 +46,25 @@ internal static class WebStateReport
             null => new(Name, "one key ring once WebKeys:SecretFile is set, as deploy and the launcher do", !isDeployed ? null
                 : "Each server has its own keys, so users are signed out in each release and failover. Set WebKeys:SecretFile."),
         };
+    }
+
+    private static WebState OfHub(Type hub, bool hasBackplane, Assembly[] own) =>
+        hasBackplane ? new(hub.Name, "a hub with a backplane")
+        : !own.Any(MaySendToOthers) ? new(hub.Name, "a hub without a backplane; it needs none while it sends only to its caller")
+        : new(hub.Name, "a hub without a backplane",
+            "A message to a group, a user or all reaches only the clients of the server that sends it. Add a backplane.");
+
+    /// <summary>Whether it uses any of SignalR's ways to address a client that has not called.</summary>
+    private static bool MaySendToOthers(Assembly assembly)
+    {
+        // A program that is one file cannot be read so.
+        if (assembly.Location.Length == 0) return true;
+        using var file = new PEReader(File.OpenRead(assembly.Location));
+        var metadata = file.GetMetadataReader();
+        return metadata.TypeReferences.Select(type => metadata.GetString(metadata.GetTypeReference(type).Name))
+                .Any(name => name is "IHubClients`1" or "IHubContext" or "IHubContext`1" or "IHubContext`2" or "HubClientsExtensions")
+            || metadata.MemberReferences.Select(member => metadata.GetString(metadata.GetMemberReference(member).Name))
+                .Any(name => name is "get_Others" or "OthersInGroup" or "Client");
     }
 
     private static IEnumerable<Type> HubsIn(Assembly assembly)

@@ -27,7 +27,10 @@ public sealed class WebStateReportTests
         return [.. report.Where(part => part.Warning is not null).Select(part => part.Name)];
     }
 
-    private sealed class Talk : Hub;
+    private sealed class Talk : Hub
+    {
+        public Task Say(string text) => Clients.All.SendAsync("said", text);
+    }
 
     private sealed class Backplane<THub>(ILogger<DefaultHubLifetimeManager<THub>> logger) : DefaultHubLifetimeManager<THub>(logger)
         where THub : Hub;
