@@ -58,10 +58,13 @@ public sealed class WrittenDeploymentTests
     {
         var compose = Assert.Single(await WriteAsync(Deployments.Plain with { FrontProgram = "Front.dll" }));
 
+        // The one key without the prefix: under it, an application on the libraries of 0.2.0 would not start.
+        const string Secret = "WebKeys__SecretFile";
+        Assert.All(Named(compose, "silo-").Concat(Named(compose, "front-")), server => Assert.Contains(Secret, server.Environment.Keys));
         Assert.All(
-            Named(compose, "silo-").SelectMany(silo => silo.Environment.Keys),
+            Named(compose, "silo-").SelectMany(silo => silo.Environment.Keys).Except([Secret]),
             key => Assert.StartsWith("ActiveActive__", key, StringComparison.Ordinal));
-        Assert.All(Named(compose, "front-").SelectMany(front => front.Environment.Keys), key =>
+        Assert.All(Named(compose, "front-").SelectMany(front => front.Environment.Keys).Except([Secret]), key =>
             Assert.Matches("^(ActiveActive__|ASPNETCORE_|Kestrel__Endpoints__Gateways__)", key));
     }
 
