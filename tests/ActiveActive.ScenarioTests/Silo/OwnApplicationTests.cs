@@ -9,6 +9,7 @@ namespace ActiveActive.Tests.Silo;
 public sealed class OwnApplicationTests : IAsyncLifetime
 {
     private readonly TestSilo _silo = new();
+    private readonly TestLog _log = new();
     private readonly HttpClient _http = new() { Timeout = LastResort.Limit };
     private readonly string _own = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
     private WebApplication _app = null!;
@@ -17,6 +18,7 @@ public sealed class OwnApplicationTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateBuilder([.. _silo.Arguments, $"--urls={_own}"]);
+        builder.Logging.AddProvider(_log.Of("application"));
         builder.AddActiveActiveSilo();
         _app = builder.Build();
         _app.MapActiveActive();
@@ -32,6 +34,7 @@ public sealed class OwnApplicationTests : IAsyncLifetime
         await _app.DisposeAsync();
         _http.Dispose();
         _silo.Dispose();
+        _log.Dispose();
     }
 
     [Fact]
@@ -39,8 +42,8 @@ public sealed class OwnApplicationTests : IAsyncLifetime
     {
         Assert.Equal("hello", await _http.GetStringAsync($"{_own}/hello", TestContext.Current.CancellationToken));
         Assert.Equal("hello", await _http.GetStringAsync($"{_silo.OperationsUrl}/hello", TestContext.Current.CancellationToken));
-        // Otherwise the server warns that it overrides an address it listens on.
-        Assert.Equal("", _app.Configuration["urls"]);
+        Assert.Contains(_log.Lines, line => line.Contains(_own, StringComparison.Ordinal));
+        Assert.DoesNotContain(_log.Lines, line => line.Contains("Overriding address", StringComparison.Ordinal));
     }
 
     [Theory]
