@@ -183,7 +183,7 @@ internal sealed partial class SimulatedSilo
 
     private void Gossip(SimulatedSilo other) => other.Run(() =>
     {
-        var records = other.Ownership.Groups.Select(group => (group, other.Ownership.RecordOf(group)!)).ToArray();
+        var records = other.Ownership.Groups.Select(other.Ownership.NewsOf).ToArray();
         _simulation.Links.Send(other.Site.Value, Site.Value, () => Run(() => _ownership.OnGossip(records, MachineNow)));
     });
 

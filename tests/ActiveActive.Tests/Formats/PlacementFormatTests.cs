@@ -36,7 +36,8 @@ public sealed class PlacementFormatTests
 
     [Fact]
     public void Gossip_OfOwners_IsAsCaptured() => Holds(
-        "owner-gossip", new GossipMessage(new() { [1] = 2 }, new() { [3] = [4] }), read => $"{read.Epochs[1]} {read.Records[3][0]}");
+        "owner-gossip", new GossipMessage(new() { [1] = 2 }, new() { [3] = [4] }) { Sessions = new() { [3] = new("key", [5], 6) } },
+        read => $"{read.Epochs[1]} {read.Records[3][0]}", version: 2); // the first had no Sessions
 
     [Fact]
     public void Session_OfASiloThatIsWaitedFor_IsAsCaptured()

@@ -168,12 +168,29 @@ public sealed class FailsafeTests
         LoseArbiter();
         Assert.False(_holder.Serves || other.Serves);
 
-        other.Ownership.OnGossip([(Group, _holder.Ownership.RecordOf(Group)!)], other.Now);
+        other.Ownership.OnGossip([_holder.Ownership.NewsOf(Group)], other.Now);
         Run(seconds: 1);
         Assert.True(other.Serves);
         _holder.IsArbiterSilent = other.IsArbiterSilent = false;
 
         Run(seconds: 10, () => Assert.True(other.Serves));
+    }
+
+    [Fact]
+    public void HandOver_ToASiloThatABystanderHasNeverListed_IsFoundByGossip()
+    {
+        var bystander = Start(B);
+        bystander.IsArbiterSilent = true;
+        var successor = Start(A);
+        _holder.Ownership.HandOver(Group, A, _holder.Now);
+        Run(seconds: 1);
+        successor.IsArbiterSilent = true;
+        LoseArbiter();
+        Assert.True(successor.Serves);
+
+        bystander.Ownership.OnGossip([_holder.Ownership.NewsOf(Group)], bystander.Now);
+
+        Run(seconds: 30, () => Assert.Equal(successor.Ownership.Self, bystander.Ownership.Locate(Group, bystander.Now).Holder));
     }
 
     [Fact]

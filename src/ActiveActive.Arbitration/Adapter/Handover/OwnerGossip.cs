@@ -30,10 +30,18 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
     }
 
     /// <summary>The records that have a later epoch here than in the question.</summary>
-    public GossipMessage Answer(GossipMessage question) => new(
-        [],
-        Known().Where(known => known.Value.Epoch.Value > question.Epochs.GetValueOrDefault(known.Key, long.MaxValue))
-            .ToDictionary(known => known.Key, known => OwnershipRecords.Encode(known.Value)));
+    public GossipMessage Answer(GossipMessage question)
+    {
+        var later = Known().Where(known => known.Record.Epoch.Value > question.Epochs.GetValueOrDefault(known.Group.Value, long.MaxValue));
+        var answer = new GossipMessage([], []) { Sessions = [] };
+        foreach (var (group, record, session) in later)
+        {
+            answer.Records[group.Value] = OwnershipRecords.Encode(record);
+            if (session is not null) answer.Sessions[group.Value] = new(session.Key, session.Value.ToArray(), session.Revision.Value);
+        }
+
+        return answer;
+    }
 
     public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
@@ -43,16 +51,16 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
         return ValueTask.CompletedTask;
     }
 
-    private Dictionary<int, GroupRecord> Known()
+    private OwnerNews[] Known()
     {
-        lock (Engine.Gate) return Engine.Machine.Groups.ToDictionary(group => group.Value, group => Engine.Machine.RecordOf(group)!);
+        lock (Engine.Gate) return [.. Engine.Machine.Groups.Select(Engine.Machine.NewsOf)];
     }
 
     private Task AskAllAsync(CancellationToken stop)
     {
         SeenSession[] others;
         lock (Engine.Gate) others = Engine.Machine.IsInFailsafe ? [.. Engine.Machine.OtherSilos(Engine.Now)] : [];
-        var question = new GossipMessage(Known().ToDictionary(known => known.Key, known => known.Value.Epoch.Value), []);
+        var question = new GossipMessage(Known().ToDictionary(known => known.Group.Value, known => known.Record.Epoch.Value), []);
         return Task.WhenAll(others.DistinctBy(silo => silo.Site == Engine.Site ? silo.Key : silo.Site.Value)
             .Select(silo => LearnAsync(silo, question, stop)));
     }
@@ -62,11 +70,11 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
         try
         {
             var answer = await AskAsync(silo, question).WaitAsync(2 * Interval, Engine.Clock, stop).ConfigureAwait(false);
-            var records = answer.Records.Select(one => (new GroupId(one.Key), OwnershipRecords.DecodeGroup(one.Value))).ToArray();
-            if (records.Length == 0) return;
+            OwnerNews[] news = [.. answer.Records.Keys.Select(answer.NewsOf)];
+            if (news.Length == 0) return;
             Engine.Step(now =>
             {
-                Engine.Machine.OnGossip(records, now);
+                Engine.Machine.OnGossip(news, now);
                 Engine.Locator.TellArrivals(now);
             });
         }
@@ -87,7 +95,19 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
 
 /// <summary>A question has the epochs that its sender knows. An answer has records, in the arbiter's form.</summary>
 [GenerateSerializer, Immutable, Alias("aa.GossipMessage")]
-internal sealed record GossipMessage([property: Id(0)] Dictionary<int, long> Epochs, [property: Id(1)] Dictionary<int, byte[]> Records);
+internal sealed record GossipMessage([property: Id(0)] Dictionary<int, long> Epochs, [property: Id(1)] Dictionary<int, byte[]> Records)
+{
+    /// <summary>The sessions of the records' holders, by group.</summary>
+    [Id(2)]
+    public Dictionary<int, GossipedSession>? Sessions { get; init; }
+
+    public OwnerNews NewsOf(int group) => new(
+        new(group), OwnershipRecords.DecodeGroup(Records[group]),
+        Sessions?.GetValueOrDefault(group) is { } session ? new(session.Key, session.Value, new(session.Revision)) : null);
+}
+
+[GenerateSerializer, Immutable, Alias("aa.GossipedSession")]
+internal sealed record GossipedSession([property: Id(0)] string Key, [property: Id(1)] byte[] Value, [property: Id(2)] long Revision);
 
 [Alias("aa.IOwnerGossipService")]
 internal interface IOwnerGossipService : IGrainService

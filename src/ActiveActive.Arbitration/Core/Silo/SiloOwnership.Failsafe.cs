@@ -45,13 +45,28 @@ public sealed partial class SiloOwnership
         if (reply.Status == LogStatus.LowerEpoch) _logs.OnSeen(group, reply.Committed, now);
     }
 
+    /// <summary>What this silo can tell another of a recorded group.</summary>
+    internal OwnerNews NewsOf(GroupId group)
+    {
+        var record = _view.Group(group).Record;
+        var session = record.Holder is { } holder ? SessionOf(holder) : null;
+        return new(group, record, session is null ? null : new(session.Key, OwnershipRecords.Encode(session.Record), session.Revision));
+    }
+
     /// <summary>
     /// Takes records that another silo has had from the arbiter. Its last change may have been a handover that only one side has heard of.
     /// </summary>
-    internal void OnGossip(IEnumerable<(GroupId Group, GroupRecord Record)> records, MonotonicTime now)
+    internal void OnGossip(IEnumerable<OwnerNews> news, MonotonicTime now)
     {
         if (HasEnded || !IsArbiterAway(now)) return;
-        foreach (var (group, record) in records) _view.OnGossip(group, record, now);
+        foreach (var (group, record, session) in news)
+        {
+            _view.OnGossip(group, record, now);
+            // The successor may have started since this silo's last listing. Without its session it would count as dead.
+            if (session is not null && record.Holder is { } holder && holder != _self && SessionOf(holder) is null)
+                _view.OnEntry(session, now);
+        }
+
         Reconcile(now);
     }
 
