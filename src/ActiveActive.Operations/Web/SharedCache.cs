@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.IO.Hashing;
-using System.Text;
 using Microsoft.Extensions.Caching.Distributed;
 using Orleans;
 using Orleans.Runtime;
@@ -13,9 +12,6 @@ internal sealed class SharedCache(IGrainFactory grains, long sizeLimit, TimeProv
     private const int MostKeyBytes = 4096;
     private const int MostValueBytes = 2 << 20;
     private const int MostAttempts = 3;
-
-    /// <summary>Text that is not Unicode would be stored as another key.</summary>
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly ICacheGrain?[] _shards = new ICacheGrain?[ICacheGrain.Shards];
 
@@ -68,7 +64,8 @@ internal sealed class SharedCache(IGrainFactory grains, long sizeLimit, TimeProv
     private ICacheGrain ShardOf(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var bytes = Strict.GetBytes(key);
+        // Text that is not Unicode would be stored as another key.
+        var bytes = StrictUtf8.Encoding.GetBytes(key);
         if (bytes.Length > MostKeyBytes) throw new InvalidRequestException(nameof(key), $"a key has at most {MostKeyBytes} bytes.");
         return Shard((int)(XxHash32.HashToUInt32(bytes) % ICacheGrain.Shards));
     }
