@@ -129,6 +129,9 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
     /// <summary>The same for what the running application may yet resolve.</summary>
     public void Await(string subject, object record, string reason, long count = 1) => Add(Fate.Pending, subject, record, reason, count);
 
+    /// <summary>Names what is not carried, and holds up no export.</summary>
+    public void Note(string subject, object record, string consequence) => Add(Fate.Noted, subject, record, consequence);
+
     public StepReport Report(string? next)
     {
         lock (_gate) return new(next, _written, [.. _lines.Values], _claims, _found);
@@ -161,6 +164,7 @@ internal sealed class ExportStep(ExportPass pass, IReadOnlySet<ulong> disputed, 
         Pending,
         Left,
         Failed,
+        Noted,
     }
 }
 
@@ -195,7 +199,7 @@ internal sealed record StepReport(
     string? Next, int Written, IReadOnlyList<ExportLine> Lines, IReadOnlyList<RowClaim> Claims, IReadOnlyList<ulong> Found);
 
 /// <summary>Records of one kind and fate.</summary>
-/// <param name="Fate"><c>carried</c>, <c>pending</c>, <c>left</c> or <c>failed</c>.</param>
+/// <param name="Fate"><c>carried</c>, <c>pending</c>, <c>left</c>, <c>failed</c> or <c>noted</c>.</param>
 /// <param name="Subject">The kind.</param>
 /// <param name="Count">How many.</param>
 /// <param name="Example">The first.</param>

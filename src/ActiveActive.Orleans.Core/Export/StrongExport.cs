@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Replication;
+using ActiveActive.Silo.Web;
 using ActiveActive.Transactions;
 using Orleans.EventSourcing.LogStorage;
 
@@ -39,6 +40,8 @@ internal sealed class StrongExport(
         if (ReminderExport.IsTable(cell.Name)) return reminders.ExportAsync(step, cell);
         if (!StateRecord.TryParseCell(cell.Name, out var grain, out var state)) return Task.CompletedTask;
         if (grain.Type == StreamExport.Streams) return streams.ExportAsync(step, grain, state, cell.Stored);
+        if (grain.Type == GrainType.Create(WebKeysGrain.Type))
+            step.Note("the web servers' key ring", grain.Key, "users are signed out, unless you save its keys: docs/reference/web.md");
         return routes.IsOurs(grain.Type) || routes.Find(grain.Type, state, isReplicated: false) is not { } route ? Task.CompletedTask
             : step.CarryAsync(route.Subject, route.Row?.Place ?? "", grain, () => CarryAsync(step, route, grain, cell.Stored));
     }

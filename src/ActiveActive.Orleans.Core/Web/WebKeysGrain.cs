@@ -6,9 +6,11 @@ namespace ActiveActive.Silo.Web;
 
 /// <inheritdoc cref="IWebKeysGrain"/>
 /// <remarks>A worker that asks the group's holder, so that it works while that is still a silo of 0.2.0, which lacks this class.</remarks>
-[StatelessWorker(1), GrainType("aa.web-keys"), Reentrant]
+[StatelessWorker(1), GrainType(Type), Reentrant]
 internal sealed class WebKeysGrain(StrongStateRuntime runtime) : Grain, IWebKeysGrain
 {
+    public const string Type = "aa.web-keys";
+
     private string Cell => StateRecord.CellOf(GrainContext.GrainId, "ring");
 
     private IStateRecords Group => GroupRecordsGrain.Of(GrainFactory, runtime.GroupOf(GrainContext.GrainId), runtime.Groups);

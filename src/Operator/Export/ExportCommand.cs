@@ -125,8 +125,8 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
         return End(screen, done, isFailure, showsCarried: false, last: isFailure ? $"The export is not complete. {StaysPaused}"
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"{(done.Trouble.Any() ? "All but the above" : "Everything")} is exported; {done.Written:N0} rows had to be changed. "
-                + $"The application stays paused: stop its silos, and start plain Orleans."));
+                $"{(done.Lines.All(line => line.IsCarried) ? "Everything" : "All but the above")} is exported; "
+                + $"{done.Written:N0} rows had to be changed. The application stays paused: stop its silos, and start plain Orleans."));
     }
 
     private static int End(Screen screen, ExportTally tally, bool isFailure, string last, bool showsCarried = true)
@@ -145,10 +145,10 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
         foreach (var line in tally.Lines.Where(line => showsCarried && line.IsCarried))
             table.AddRow(line.Site, line.Subject, line.Count, line.Detail);
         if (!table.IsEmpty) console.Write(table);
-        foreach (var line in tally.Trouble)
+        foreach (var line in tally.Lines.Where(line => !line.IsCarried))
             console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{(line.Fate == ExportLine.Left ? "not carried" : line.Fate)} in site {line.Site}: {line.Subject} "
+                $"{(line.Fate is ExportLine.Left or ExportLine.Noted ? "not carried" : line.Fate)} in site {line.Site}: {line.Subject} "
                 + $"({line.Count:N0}, such as {line.Example}): {line.Detail}"));
     }
 

@@ -22,7 +22,7 @@ internal sealed class ExportTally
         }
     }
 
-    internal IEnumerable<ExportLine> Trouble => Lines.Where(line => !line.IsCarried);
+    internal IEnumerable<ExportLine> Trouble => Lines.Where(line => !line.IsCarried && line.Fate != ExportLine.Noted);
 
     internal bool HasFailed => Trouble.Any(line => line.Fate == ExportLine.Failed);
 
@@ -53,7 +53,7 @@ internal sealed class ExportTally
 }
 
 /// <summary>Records of one kind and fate.</summary>
-/// <param name="Fate"><c>carried</c>, <c>pending</c>, <c>left</c> or <c>failed</c>.</param>
+/// <param name="Fate"><c>carried</c>, <c>pending</c>, <c>left</c>, <c>failed</c> or <c>noted</c>.</param>
 /// <param name="Subject">The kind.</param>
 /// <param name="Count">How many.</param>
 /// <param name="Example">The first.</param>
@@ -63,6 +63,7 @@ internal sealed record ExportLine(string Fate, string Subject, long Count, strin
     public const string Pending = "pending";
     public const string Left = "left";
     public const string Failed = "failed";
+    public const string Noted = "noted";
 
     public string Site { get; init; } = "";
 

@@ -36,6 +36,18 @@ public sealed class ExportRefusalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Export_WithAKeyRing_NamesItAndGoesOn()
+    {
+        var ring = Grains.GetGrain<IWebKeysGrain>("default");
+        await ring.TryReplaceAsync(await ring.ReadAsync() with { Bytes = [1] });
+
+        var (code, text) = await _application.ExportAsync();
+
+        Assert.Equal(0, code);
+        Assert.Matches("(?s)not carried in site .: the web servers' key ring.*All but the above", text);
+    }
+
+    [Fact]
     public async Task Export_WasCutShort_GoesOnUnlessPlainOrleansHasWrittenARowThatItLeft()
     {
         foreach (var key in (string[])["fine", "left", "left", "left"]) await IncrementAsync(Grains, key);
