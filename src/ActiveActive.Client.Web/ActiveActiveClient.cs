@@ -45,7 +45,7 @@ public static class ActiveActiveClient
         ApplicationHealth.AddTo(services);
         services.AddHostedService<FirstSite>();
         WebKeysHosting.AddTo(services, () => ReadWebKeys(configuration));
-        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<WebStateWarnings>(provider, services));
+        FrontEndReport.AddTo(services, configuration);
         services.AddSingleton<IClusterClient>(provider => provider.GetRequiredService<MultiClusterClient>());
         services.AddSingleton<IGrainFactory>(provider => provider.GetRequiredService<IMultiClusterClient>());
         ClientTransactions.AddTo(services, configuration);

@@ -49,6 +49,18 @@ def check_far_site() -> list[str]:
     return problems
 
 
+def check_routes_per_pod() -> list[str]:
+    """T9: both sites' gateways list a site's pods in the same order, and each address of the other site leads to one pod."""
+    values = [*PLAIN, "--values", f"{HERE}/values/front-end.yaml", "--set", "front.replicas=3"]
+    made = run("helm", "template", "shop", CHART, *values)
+    found = (re.findall(r'Gateway__Application__\w"?\s+value: "(.*)"', made),
+             re.findall(r"name: (shop-a-routes\S*)(?:\n(?!---).*)*pod-name: (\S+)", made))
+    wanted = ([",".join(f"https://shop-a-front-{pod}.shop-a-front:8080" for pod in range(3)),
+               "https://routes-b.example:8080,https://routes-b-1.example:8080,https://routes-b-2.example:8080"],
+              [("shop-a-routes", "shop-a-front-0"), ("shop-a-routes-1", "shop-a-front-1"), ("shop-a-routes-2", "shop-a-front-2")])
+    return [] if found == wanted else [f"with routesPerPod, the servers and services should be {wanted}: {found}"]
+
+
 def main(folder: str) -> int:
     cluster = Cluster(folder)
     run("kubectl", "create", "--filename", f"{HERE}/resources.yaml")
@@ -69,6 +81,7 @@ def main(folder: str) -> int:
             problems.append(f"{options} should be refused with \"{wanted}\": {answer}")
     say(f"{len(REFUSED)} mistakes were tried")
     problems += check_far_site()
+    problems += check_routes_per_pod()
     problems += check_credentials(cluster)
     say("each pod's files and variables were compared with its settings")
     problems += check_lost_node(cluster)

@@ -40,6 +40,9 @@ application:
   stateInSql: false
   # Who serves its HTTP routes, to which the gateways forward: "silo", or "front" for the pods of `front`. Empty: the gateways themselves.
   routesIn: ""
+  # For SignalR and Blazor Server, whose connections live in one pod: `routes.service` leads to the first pod, and each other gets its own.
+  # If sites.ID.routes is https://routes-a.example:8080, pod 1 is at routes-a-1.example. For other addresses, list all there, with commas.
+  routesPerPod: false
   routes:
     # Entry point for gateways of other sites. Keep it on a private network: it trusts their X-Forwarded headers.
     service:

@@ -29,6 +29,7 @@ internal sealed class Affinity
         _key = _presented?[..KeyLength] ?? Digest((string?)request.Headers.Cookie is { Length: > 0 } cookies ? cookies : $"{serial}");
         (Target, var owner) = ConnectionTokens.Unmark(TargetOf(context));
         Wish = new(servers.Find(owner), servers.Find(_presented?[(KeyLength + 1)..]));
+        if (owner is not null && Wish.Owner is null) servers.NoteUnknownOwner(owner);
     }
 
     /// <summary>The path and query for the server.</summary>

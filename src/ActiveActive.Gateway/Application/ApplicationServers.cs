@@ -19,6 +19,8 @@ internal sealed partial class ApplicationServers(GatewaySettings settings, TimeP
     private readonly string[] _names =
         [.. settings.Application.Select((one, at) => $"{one.Site}.{settings.Application.Take(at).Count(other => other.Site == one.Site)}")];
 
+    private bool _hasMetUnknownOwner;
+
     public ApplicationServer this[int number] => _servers[number];
 
     /// <summary>What all gateways call a server.</summary>
@@ -26,6 +28,12 @@ internal sealed partial class ApplicationServers(GatewaySettings settings, TimeP
 
     /// <summary>The number of the server with a name; null if there is none.</summary>
     public int? Find(string? name) => name is not null && Array.IndexOf(_names, name) is >= 0 and var number ? number : null;
+
+    /// <summary>Logs that a connection names a server which this gateway lacks. Only once: anybody can make up a name.</summary>
+    public void NoteUnknownOwner(string name)
+    {
+        if (!Interlocked.Exchange(ref _hasMetUnknownOwner, true)) LogUnknownOwner(name);
+    }
 
     /// <summary>Whether a site has any.</summary>
     public bool AreIn(SiteId site) => _sites.Contains(site);
@@ -57,4 +65,10 @@ internal sealed partial class ApplicationServers(GatewaySettings settings, TimeP
 
     [LoggerMessage(2, LogLevel.Information, "the application's server {Server} in site {Site} answers again")]
     private partial void LogBack(Uri server, SiteId site);
+
+    [LoggerMessage(
+        3, LogLevel.Warning,
+        "a SignalR connection is in the server {Name}, which Gateway:Application lacks here. List each server in all gateways, in the "
+        + "same order; with the Helm chart, set application.routesPerPod")]
+    private partial void LogUnknownOwner(string name);
 }

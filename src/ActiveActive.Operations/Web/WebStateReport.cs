@@ -36,6 +36,10 @@ internal static class WebStateReport
         ServiceDescriptor? Last(Type type) => services.LastOrDefault(one => one.ServiceType == type && !one.IsKeyedService);
     }
 
+    /// <summary>Whether it has SignalR, on which Blazor Server runs too. Gateways then have to reach each of its servers.</summary>
+    public static bool HasConnections(IServiceProvider provider) =>
+        provider.GetService<IServiceProviderIsService>()?.IsService(typeof(HubLifetimeManager<Hub>)) != false;
+
     private static WebState OfKeys(IServiceProvider provider, bool isDeployed)
     {
         const string Name = "data-protection";

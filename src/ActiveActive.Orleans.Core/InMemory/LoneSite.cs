@@ -15,7 +15,7 @@ internal sealed partial class LoneSite(InMemoryWorld world, SiloSettings setting
     public static bool IsMeant(IConfiguration application)
     {
         // 'activeactive deploy' examines an application that may have some of them, and gets the rest from its deployment.
-        if (StartupHook.FactsFile is not null) return true;
+        if (CheckHook.FactsFile is not null) return true;
         var settings = new SettingsView(application);
         return (settings["Silo:Site"] ?? settings["Silo:ClusterId"] ?? settings["Streams:Hub"]) is null
             && !settings.Has<MembershipOptions>("Membership") && !settings.Has<StoreOptions>("Store")

@@ -23,6 +23,8 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
     /// <summary>The name of reminders in settings.</summary>
     public const string Reminders = "Orleans.Reminders";
 
+    private WebState[]? _web;
+
     /// <summary>Each storage provider's class, or only its interface. Null for the site's store.</summary>
     public IReadOnlyDictionary<string, Type?> Storage => field ??= FindStorage();
 
@@ -51,8 +53,8 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
         .OfType<string>().Distinct();
 
     /// <summary>What its web application keeps. Hubs are looked for beside its grains.</summary>
-    public IEnumerable<WebState> Web(IServiceProvider provider, IEnumerable<Type> grains) =>
-        WebStateReport.Read(services, provider, grains.Select(grain => grain.Assembly), isDeployed: settings.HasOtherSites);
+    public IEnumerable<WebState> Web(IServiceProvider provider, IEnumerable<Type> grains) => _web ??=
+        [.. WebStateReport.Read(services, provider, grains.Select(grain => grain.Assembly), isDeployed: settings.HasOtherSites)];
 
     public MembershipUse Membership => field ??= new(services);
 

@@ -14,13 +14,14 @@ internal static partial class CheckCommand
 {
     public const int Failed = 1;
 
-    private const string Library = "ActiveActive.Orleans";
+    private const string SiloLibrary = "ActiveActive.Orleans";
+    private const string FrontEndLibrary = "ActiveActive.Client.Web";
     private const int HasWarnings = 2;
     private const int KeptLines = 40;
 
     public static Command Create()
     {
-        var program = new Argument<string>("App.dll") { Description = "The built silo application." };
+        var program = new Argument<string>("App.dll") { Description = "The built silo or front end." };
         var settings = new Argument<string[]>("KEY=VALUE")
         { Description = "Settings over its appsettings and environment variables, such as Sharing:Default=Strong." };
         var environment = new Option<string?>("--environment")
@@ -62,21 +63,28 @@ internal static partial class CheckCommand
         if (Path.GetExtension(path) != ".dll") return $"it is no .dll. {Remedy}";
         var runtime = Path.ChangeExtension(path, "runtimeconfig.json");
         if (!File.Exists(runtime)) return $"it has no {Path.GetFileName(runtime)}, so it is a class library, not a program. {Remedy}";
-        var library = Path.Combine(Path.GetDirectoryName(path)!, $"{Library}.dll");
-        if (!File.Exists(library)) return $"it does not use {Library}: reference that package, and call builder.AddActiveActiveSilo().";
+        if (LibraryOf(path) is not { } name)
+            return $"it does not use {SiloLibrary}: reference that package, and call builder.AddActiveActiveSilo(). A front end needs "
+                + $"{FrontEndLibrary}.";
         try
         {
             if (HooksOff().IsMatch(File.ReadAllText(runtime))) return "it disables start-up hooks: build it with StartupHookSupport=true.";
-            using var assembly = new PEReader(File.OpenRead(library));
+            using var assembly = new PEReader(File.OpenRead(FileOf(name, path)));
             var metadata = assembly.GetMetadataReader();
             return metadata.TypeDefinitions.Any(type => metadata.GetString(metadata.GetTypeDefinition(type).Name) == "StartupHook")
-                ? null : $"its {Library} is of an older release, which has no sharing report: update the package.";
+                ? null : $"its {name} is of an older release, which has no sharing report: update the package.";
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or BadImageFormatException)
         {
             return $"its files cannot be read: {error.Message} {Remedy}";
         }
     }
+
+    /// <summary>The one with the start-up hook. A silo's can check a front end too.</summary>
+    private static string? LibraryOf(string program) =>
+        new[] { SiloLibrary, FrontEndLibrary }.FirstOrDefault(library => File.Exists(FileOf(library, program)));
+
+    private static string FileOf(string library, string program) => Path.Combine(Path.GetDirectoryName(program)!, $"{library}.dll");
 
     /// <summary>Settings go by the environment, since not every application passes its arguments on.</summary>
     private static ProcessStartInfo Describe(string program, string[] settings, string? environment)
@@ -89,7 +97,7 @@ internal static partial class CheckCommand
         foreach (var setting in settings.Select(setting => setting.Split('=', 2)))
             start.Environment[setting[0].Replace(":", "__", StringComparison.Ordinal)] = setting[1];
         if (environment is not null) start.Environment["DOTNET_ENVIRONMENT"] = start.Environment["ASPNETCORE_ENVIRONMENT"] = environment;
-        start.Environment["DOTNET_STARTUP_HOOKS"] = Library;
+        start.Environment["DOTNET_STARTUP_HOOKS"] = LibraryOf(program);
         return start;
     }
 

@@ -47,6 +47,7 @@ internal static class ChartValues
               replicates: {{Flag(deployment.Hub() is not null)}}
               stateInSql: {{Flag(choices.Store == Postgres)}}
               routesIn: {{(deployment.FrontProgram is null ? "silo" : "front")}}
+              routesPerPod: {{Flag(deployment.Application.HasConnections)}}
               routes: &private
                 service:
                   spec: { type: LoadBalancer }

@@ -107,6 +107,9 @@ internal sealed class DeployCommand
         if (choices.Target == DeploymentTarget.Kubernetes) yield return $"  fill in     {folder}/values.yaml";
         else if (deployment.Hub() == DeploymentChoices.EventHubs)
             yield return $"  fill in     {Templates.Prefix}Replication__Hubs__a__ConnectionString, and b's, in {folder}/settings/silo.env";
+        if (choices.Target == DeploymentTarget.Kubernetes && deployment.Application.HasConnections)
+            yield return $"  for SignalR point routes-SITE-N.{choices.Domain} at the service {deployment.Name}-SITE-routes-N of each pod "
+                + "but the first";
         yield return $"next: {folder}/update";
     }
 
@@ -125,6 +128,14 @@ internal sealed class DeployCommand
         if (choices.FrontEnd is not null) await output.WriteLineAsync($"publishing {Path.GetFileName(choices.FrontEnd)}");
         var front = choices.FrontEnd is null ? null
             : await programs.AddFrontEndAsync(Path.GetFullPath(choices.FrontEnd, folder.Root), stop);
+        if (front is not null)
+        {
+            var found = await programs.ExamineFrontEndAsync(front, SettingsIn(folder.PathOf("settings/front.env")), output);
+            // A check that has failed this time must not take the pods' services away.
+            facts = facts with { HasConnections = found.HasConnections ?? folder.Earlier?.Application.HasConnections ?? false };
+            warnings = [.. warnings, .. found.Warnings];
+        }
+
         programs.AddOurs();
         var name = folder.Earlier?.Name ?? DeploymentPlan.NameOf(silo, Path.GetFileName(folder.Root));
         var deployment = new DeploymentPlan(name, choices, facts, silo, front, programs.Tag());

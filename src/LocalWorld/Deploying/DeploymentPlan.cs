@@ -97,4 +97,8 @@ internal sealed partial record DeploymentPlan(
 /// <param name="NeedsHub">Whether it has replicated state or <paramref name="UsesEventHubs"/>.</param>
 /// <param name="UsesEventHubs">Whether it has <c>Streams:Hub</c>.</param>
 /// <param name="OverridesCluster">Whether its code replaces the service or cluster id of the settings.</param>
-internal sealed record ApplicationFacts(string? ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs, bool OverridesCluster);
+internal sealed record ApplicationFacts(string? ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs, bool OverridesCluster)
+{
+    /// <summary>Whether the program that serves its routes has SignalR.</summary>
+    public bool HasConnections { get; init; }
+}

@@ -13,6 +13,7 @@ namespace ActiveActive.LocalWorld.Deploying;
 internal sealed class PublishedPrograms : IDisposable
 {
     private const string Silo = "Silo";
+    private const string Front = "Front";
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromMinutes(5);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("activeactive-deploy-").FullName;
@@ -25,8 +26,8 @@ internal sealed class PublishedPrograms : IDisposable
     /// <inheritdoc cref="AddSiloAsync"/>
     public async Task<string> AddFrontEndAsync(string project, CancellationToken stop)
     {
-        var program = await PublishAsync(project, "Front", stop);
-        return File.Exists(Path.Combine(_folder, "Front", "ActiveActive.Client.Web.dll")) ? program : throw new WorldException(
+        var program = await PublishAsync(project, Front, stop);
+        return File.Exists(Path.Combine(_folder, Front, "ActiveActive.Client.Web.dll")) ? program : throw new WorldException(
             $"'{project}' cannot call both sites: add the package ActiveActive.Client.Web, and replace UseOrleansClient with "
             + "AddActiveActiveClient.");
     }
@@ -46,19 +47,22 @@ internal sealed class PublishedPrograms : IDisposable
     /// <exception cref="WorldException">It cannot be checked.</exception>
     public async Task<(ApplicationFacts Facts, string[] Warnings)> ExamineAsync(string program, IEnumerable<string> settings)
     {
-        // On a copy: what the application writes as it starts must not get into its image.
-        using var copy = new PublishedPrograms();
-        Copy(Path.Combine(_folder, Silo), copy._folder);
-        var file = Path.Combine(copy._folder, Path.GetRandomFileName());
-        var (report, code) = await CheckCommand.CheckAsync(
-            Path.Combine(copy._folder, program), [.. settings, $"ACTIVEACTIVE_FACTS_FILE={file}"], "Production", CheckTimeout);
+        var (report, code, facts) = await CheckAsync(Silo, program, settings);
         if (code == CheckCommand.Failed)
             throw new WorldException(
                 $"{program} cannot be checked: {report.TrimEnd()}\nIt gets the variables of this command, and those of settings/silo.env.");
-        return File.Exists(file)
-            ? (JsonSerializer.Deserialize<ApplicationFacts>(await File.ReadAllTextAsync(file), JsonSerializerOptions.Web)!,
-                [.. report.Split('\n').Where(line => line.StartsWith("warning: ", StringComparison.Ordinal))])
+        return facts is not null ? (facts, WarningsIn(report))
             : throw new WorldException($"{program} has an older release of ActiveActive.Orleans than this tool: update the package.");
+    }
+
+    /// <summary>The same for the front end. A deployment can be written without that, so a failure is only told.</summary>
+    public async Task<(bool? HasConnections, string[] Warnings)> ExamineFrontEndAsync(
+        string program, IEnumerable<string> settings, TextWriter output)
+    {
+        var (report, code, facts) = await CheckAsync(Front, program, settings);
+        if (code != CheckCommand.Failed) return (facts?.HasConnections, WarningsIn(report));
+        await output.WriteLineAsync($"{program} is not checked for sessions and hubs, which its log will name: {report.TrimEnd()}");
+        return (HasConnections: null, []);
     }
 
     /// <summary>A digest of all files.</summary>
@@ -90,6 +94,9 @@ internal sealed class PublishedPrograms : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    private static string[] WarningsIn(string report) =>
+        [.. report.Split('\n').Where(line => line.StartsWith("warning: ", StringComparison.Ordinal))];
+
     /// <summary>The images run them as another user, so all may read the copy.</summary>
     private static void Copy(string from, string to)
     {
@@ -100,6 +107,19 @@ internal sealed class PublishedPrograms : IDisposable
             var copy = new FileInfo(file).CopyTo(Path.Combine(to, Path.GetFileName(file)));
             copy.UnixFileMode = copy.UnixFileMode.HasFlag(UnixFileMode.UserExecute) ? DeploymentFolder.Runnable : DeploymentFolder.Readable;
         }
+    }
+
+    private async Task<(string Report, int Code, ApplicationFacts? Facts)> CheckAsync(
+        string name, string program, IEnumerable<string> settings)
+    {
+        // On a copy: what the application writes as it starts must not get into its image.
+        using var copy = new PublishedPrograms();
+        Copy(Path.Combine(_folder, name), copy._folder);
+        var file = Path.Combine(copy._folder, Path.GetRandomFileName());
+        var (report, code) = await CheckCommand.CheckAsync(
+            Path.Combine(copy._folder, program), [.. settings, $"ACTIVEACTIVE_FACTS_FILE={file}"], "Production", CheckTimeout);
+        if (!File.Exists(file)) return (report, code, null);
+        return (report, code, JsonSerializer.Deserialize<ApplicationFacts>(await File.ReadAllTextAsync(file), JsonSerializerOptions.Web));
     }
 
     private async Task<string> PublishAsync(string project, string name, CancellationToken stop)

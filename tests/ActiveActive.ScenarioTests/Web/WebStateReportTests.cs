@@ -17,6 +17,22 @@ public sealed class WebStateReportTests
     public void Application_WithTheCacheAndABackplane_IsNot() => Assert.Empty(WarnedOf(
         services => services.AddActiveActiveCache().AddSingleton(typeof(HubLifetimeManager<>), typeof(Backplane<>)), isDeployed: false));
 
+    [Theory]
+    [InlineData("web:other", 2, "warning: web session: Users lose it")]
+    [InlineData("web:session", 0, "web       session: in one server's memory")]
+    public void FrontEnd_WithASessionInMemory_FailsTheCheckUnlessThatIsIntended(string intended, int code, string line)
+    {
+        var settings = new ConfigurationBuilder().AddInMemoryCollection([new("ActiveActive:Sharing:SiteLocal:0", intended)]).Build();
+        var services = new ServiceCollection().AddLogging().AddDistributedMemoryCache().AddSession().AddActiveActiveClient(settings);
+        using var provider = services.BuildServiceProvider();
+
+        var result = provider.GetRequiredService<FrontEndReport>().Check();
+
+        Assert.Equal(code, result.Code);
+        Assert.Contains(result.Lines, one => one.StartsWith(line, StringComparison.Ordinal));
+        Assert.Equivalent(new { HasConnections = false }, result.Facts!());
+    }
+
     private static string[] WarnedOf(Action<IServiceCollection> add, bool isDeployed)
     {
         var services = new ServiceCollection().AddLogging().AddDistributedMemoryCache().AddSession();

@@ -94,7 +94,13 @@ Gateway__Peers__{{ $name }}-gateway-{{ $index }}: {{ include "activeactive.schem
 Gateway__Peers__{{ $id }}: {{ toJson . }}
 {{- end }}
 {{- with and $routesIn $site.routes }}
-Gateway__Application__{{ $id }}: {{ toJson . }}
+{{- $servers := list . }}
+{{- if and $.Values.application.routesPerPod (regexMatch "^https?://[A-Za-z][^,]*$" .) }}
+{{- range $pod := rest (until (int (get $.Values $routesIn).replicas)) }}
+{{- $servers = append $servers (regexReplaceAll "^https?://[^.:]+" $site.routes (printf "${0}-%d" $pod)) }}
+{{- end }}
+{{- end }}
+Gateway__Application__{{ $id }}: {{ join "," $servers | toJson }}
 {{- end }}
 {{- end }}
 {{- end }}
