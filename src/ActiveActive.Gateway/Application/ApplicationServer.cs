@@ -15,8 +15,6 @@ namespace ActiveActive.Gateway.Application;
 /// </remarks>
 internal sealed class ApplicationServer : IDisposable
 {
-    private const int TcpUserTimeoutOnLinux = 18;
-
     /// <summary>
     /// What the handler says, with no inner exception, of a new connection that ended before it took any request. It has no code for
     /// that. In other words than these, the outcome stays unknown.
@@ -39,7 +37,6 @@ internal sealed class ApplicationServer : IDisposable
     private readonly TimeProvider _time;
     private readonly string _origin;
     private readonly HttpMessageInvoker _http1;
-    private readonly HttpMessageInvoker _http1Streams;
     private readonly HttpMessageInvoker _http2;
     private readonly OwnConnections _http2Streams;
 
@@ -56,10 +53,9 @@ internal sealed class ApplicationServer : IDisposable
         _credentials = credentials;
         _time = time;
         _origin = address.Url.GetLeftPart(UriPartial.Authority);
-        _http1 = Pool(isHttp2: false, isForStreams: false);
-        _http1Streams = Pool(isHttp2: false, isForStreams: true);
-        _http2 = Pool(isHttp2: true, isForStreams: false);
-        _http2Streams = new(() => Pool(isHttp2: true, isForStreams: true));
+        _http1 = Pool(isHttp2: false);
+        _http2 = Pool(isHttp2: true);
+        _http2Streams = new(() => Pool(isHttp2: true));
     }
 
     public ServerAddress Address { get; }
@@ -100,14 +96,13 @@ internal sealed class ApplicationServer : IDisposable
             }
 
         request.Version = HttpVersion.Version11;
-        return await (isStream ? _http1Streams : _http1).SendAsync(request, cancellationToken);
+        return await _http1.SendAsync(request, cancellationToken);
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _http1.Dispose();
-        _http1Streams.Dispose();
         _http2.Dispose();
         _http2Streams.Dispose();
     }
@@ -135,7 +130,7 @@ internal sealed class ApplicationServer : IDisposable
         return Encoding.UTF8;
     }
 
-    private HttpMessageInvoker Pool(bool isHttp2, bool isForStreams) => new(new SocketsHttpHandler
+    private HttpMessageInvoker Pool(bool isHttp2) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false, UseProxy = false, UseCookies = false,
         ActivityHeadersPropagator = null, // the caller's trace headers pass as they are
@@ -145,11 +140,11 @@ internal sealed class ApplicationServer : IDisposable
         // As Kestrel reads and writes them here, so that the bytes stay the same.
         RequestHeaderEncodingSelector = (_, request) => OnEncodingHead(request, isHttp2),
         ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
-        ConnectCallback = (_, cancellationToken) => ConnectAsync(isHttp2, isForStreams, cancellationToken),
+        ConnectCallback = (_, cancellationToken) => ConnectAsync(isHttp2, cancellationToken),
     });
 
     /// <summary>Does the handshake too: the handler would name the caller's host in it, and could not follow replaced files.</summary>
-    private async ValueTask<Stream> ConnectAsync(bool isHttp2, bool isForStreams, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ConnectAsync(bool isHttp2, CancellationToken cancellationToken)
     {
         // The handler connects for HTTP/2 requests one after the other: the hundredth would wait for a hundred timeouts.
         if (Volatile.Read(ref _timedOutAt) is not 0 and var timedOutAt && _time.GetElapsedTime(timedOutAt) < SameTimeout)
@@ -162,8 +157,7 @@ internal sealed class ApplicationServer : IDisposable
         try
         {
             await socket.ConnectAsync(Address.Url.IdnHost, Address.Url.Port, either.Token);
-            if (!isHttp2) WatchForLostHost(socket, isForStreams);
-            var plain = new ReadToTheEnd(socket);
+            var plain = new ReadToTheEnd(socket, isHttp2 ? null : WatchForLostHost(socket));
             if (Address.Url.Scheme != Uri.UriSchemeHttps) return plain;
             var secure = isHttp2
                 ? new Http2Opening(plain, (step, token) => FinishConnectingAsync(begun, step, token)) : new SslStream(plain);
@@ -224,15 +218,14 @@ internal sealed class ApplicationServer : IDisposable
     }
 
     /// <summary>HTTP/1.1 has no pings. Without this, a request on a connection to a host that is gone waits for minutes.</summary>
-    private void WatchForLostHost(Socket socket, bool isForStreams)
+    private LostHostWatch? WatchForLostHost(Socket socket)
     {
         var seconds = (int)Math.Ceiling(_options.CallTimeout.TotalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
-        // This limit also ends a connection whose server is well, but has not read for that long.
-        if (OperatingSystem.IsLinux() && !isForStreams)
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeoutOnLinux, BitConverter.GetBytes(seconds * 1000));
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, LostHostWatch.LeastUnanswered);
+        return OperatingSystem.IsLinux() ? new(socket, _options.CallTimeout, _time) : null;
     }
 
     private sealed class NotConnectedException(string message, Exception? inner) : IOException(message, inner)
@@ -244,18 +237,26 @@ internal sealed class ApplicationServer : IDisposable
     /// Leaves it to the reader to find a connection broken. A failed write would end it before the server's last words are read: in
     /// HTTP/2 what it has not taken, and in HTTP/1.1 its answer to an upload that it has refused.
     /// </summary>
-    private sealed class ReadToTheEnd(Socket socket) : NetworkStream(socket, ownsSocket: true)
+    private sealed class ReadToTheEnd(Socket socket, LostHostWatch? watch) : NetworkStream(socket, ownsSocket: true)
     {
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             try
             {
-                await base.WriteAsync(buffer, cancellationToken);
+                var writing = base.WriteAsync(buffer, cancellationToken);
+                watch?.OnWritten();
+                await writing;
             }
             catch (IOException)
             {
                 // The next read fails too, after what has arrived.
             }
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            watch?.Dispose();
+            base.Dispose(disposing);
         }
     }
 }

@@ -2,9 +2,11 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
+using System.Runtime.InteropServices;
 using System.Text;
 using ActiveActive.Tests.Gateway;
 using ActiveActive.Tests.Security;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
@@ -80,6 +82,31 @@ public sealed class ForwardedStreamTests(ShopGateway shop) : IDisposable
         Assert.Equal(HttpStatusCode.OK, await upload);
     }
 
+    [Fact]
+    public async Task WebSocket_ItsHostVanishesWithBytesUnderWay_IsEnded()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux tells what is unacknowledged.");
+        await using var server = await StartAsync(isTls: false);
+        await using var gateway = await RunningGateway.StartAsync(
+            shop.Sites, null, [.. Settings(server), "Gateway:AttemptTimeout=1s", "Gateway:CallTimeout=1s"]);
+        // On a busy machine, connecting may take longer than the timeout.
+        using var socket = await Until.AnswerAsync("a connection", ConnectAsync, one => one.State == WebSocketState.Open);
+        await _reading.Task.WaitAsync(LastResort.Limit, Stop);
+
+        await socket.SendAsync(new byte[1], WebSocketMessageType.Binary, endOfMessage: true, Stop);
+
+        await Assert.ThrowsAsync<WebSocketException>(() => socket.ReceiveAsync(new byte[8], Stop).WaitAsync(LastResort.Limit, Stop));
+        _goOn.SetResult();
+
+        async Task<ClientWebSocket> ConnectAsync()
+        {
+            var one = new ClientWebSocket();
+            await one.ConnectAsync(new Uri($"ws://{gateway.Public.BaseAddress!.Authority}/vanish"), Stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            return one;
+        }
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -139,6 +166,18 @@ public sealed class ForwardedStreamTests(ShopGateway shop) : IDisposable
         };
     }
 
+    /// <summary>With a filter of one instruction, "return 0". The kernel then acknowledges nothing on this socket.</summary>
+    private static void DropAllPackets(Socket socket)
+    {
+        const int SocketLevel = 1;
+        const int AttachFilter = 26;
+        var filter = GC.AllocateArray<long>(1, pinned: true);
+        filter[0] = 6;
+        nint[] program = [filter.Length, Marshal.UnsafeAddrOfPinnedArrayElement(filter, 0)];
+        socket.SetRawSocketOption(SocketLevel, AttachFilter, MemoryMarshal.AsBytes(program.AsSpan()));
+        GC.KeepAlive(filter);
+    }
+
     private static async Task<HttpStatusCode> UploadAsync(RunningGateway gateway, string path)
     {
         using var content = new ByteArrayContent(new byte[20_000_000]);
@@ -174,6 +213,14 @@ public sealed class ForwardedStreamTests(ShopGateway shop) : IDisposable
             using var socket = await context.WebSockets.AcceptWebSocketAsync();
             await socket.SendAsync(new byte[1], WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted);
             await socket.ReceiveAsync(new byte[1], context.RequestAborted);
+        });
+        app.MapGet("/vanish", async context =>
+        {
+            using var socket = await context.WebSockets.AcceptWebSocketAsync();
+            DropAllPackets(context.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket);
+            _reading.SetResult();
+            await _goOn.Task;
+            context.Abort();
         });
     }
 
