@@ -30,6 +30,8 @@ class Mutant(NamedTuple):
 MUTANTS = [
     Mutant("S6-takes-over-at-once", "Successor_FindsAHeartbeat", f"{STRONG}/Core/Holder/GroupHolder.cs",
            "_predecessorUntil is null", "(MUTANT || CODE)"),
+    Mutant("S6-takes-an-unlisted-successor-for-dead", "HandOver_ToASiloThatABystander", f"{STRONG}/Core/Silo/SiloOwnership.Failsafe.cs",
+           "SessionOf(holder) is null", "!MUTANT && CODE"),
     Mutant("S6-trims-its-heartbeat", "Heartbeat_ThatALeaseRestsOn", f"{STRONG}/Core/Holder/GroupHolder.cs",
            "TrimmableBeforeHeartbeats", "MUTANT ? place : CODE"),
     Mutant("S6-asks-only-the-set", "Holder_ASiteIsOutOfTheSet", f"{STRONG}/Core/Holder/GroupHolder.Heartbeats.cs",
@@ -325,6 +327,10 @@ MUTANTS = [
            "entry.Key == key", "!MUTANT && CODE"),
     Mutant("T9-leaves-a-connections-server", "Connection_WithoutCookies", "src/ActiveActive.Gateway/Application/Core/ServerChoice.cs",
            "!tried.Contains(number) &&", "!MUTANT && CODE"),
+    Mutant("T9-connects-to-a-stopping-server", "Server_StillListensAsItStops", "src/ActiveActive.Operations/Endpoints/ApplicationHealth.cs",
+           "hostStopping.IsCancellationRequested", "!MUTANT && CODE"),
+    Mutant("T9-waits-for-a-lost-host", "WebSocket_ItsHostVanishes", "src/ActiveActive.Gateway/Application/LostHostWatch.cs",
+           "info.SinceLastAck >= _limit.TotalMilliseconds", "!MUTANT && CODE"),
     Mutant("V1-passes-a-prepared-state", "Marks_OfAnotherIncarnation", f"{SILO}/Views/Core/LogMarks.cs",
            "state.Place - 1", "MUTANT ? long.MaxValue : CODE"),
 ]

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using ActiveActive.Gateway.Application.Core;
 using ActiveActive.Gateway.Routing;
+using ActiveActive.Operations.Web;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace ActiveActive.Gateway.Application;
@@ -24,7 +25,7 @@ internal sealed class ForwardedHead(Affinity affinity, ForwardedRequest attempts
             if (IsOfAProxy(name)) headers.Remove(name);
         // The gateway has answered it. The handler would also take it as leave to repeat the request.
         headers.Remove("Expect");
-        _mayNegotiate = ConnectionTokens.MayNegotiate(request.Method, request.Path.Value ?? "");
+        _mayNegotiate = Negotiation.MayBe(request);
         if (_mayNegotiate) headers.Remove("Accept-Encoding");
         if (new HttpCaller(httpContext).Address is { } address) headers.TryAddWithoutValidation("X-Forwarded-For", address.ToString());
         headers.TryAddWithoutValidation("X-Forwarded-Proto", request.Scheme);

@@ -53,7 +53,7 @@ internal sealed class ForwardedRequest(
                 var response = await server.SendAsync(request, affinity.Target, isStream, _connections.Add, cancellationToken);
                 var health = TakeHealth(response);
                 isAnswered = health is null;
-                why = "one of the application's health checks fails; its log says which";
+                why = "it is stopping, or one of the application's health checks fails; its log says which";
                 if (health == ApplicationHealth.Declined && body is not null && !_declined.Contains(number))
                 {
                     response.Dispose();

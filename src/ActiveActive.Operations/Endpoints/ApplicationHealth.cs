@@ -1,19 +1,23 @@
+using ActiveActive.Operations.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Operations;
 
 /// <summary>
-/// Tells gateways when one of the application's own health checks fails, so that they prefer other servers. They ask with each request,
-/// and so need no route of the application. Requests that do not ask are served as always. Thread-safe.
+/// Tells gateways when the application is stopping, or one of its own health checks fails, so that they prefer other servers. They ask with
+/// each request, and so need no route of the application. Thread-safe.
 /// </summary>
 /// <param name="checks">Null if the application has none.</param>
 /// <param name="time">Its clock.</param>
-internal sealed class ApplicationHealth(HealthCheckService? checks, TimeProvider time) : IStartupFilter, IDisposable
+/// <param name="hostStopping">Cancelled when its host begins to stop.</param>
+internal sealed class ApplicationHealth(HealthCheckService? checks, TimeProvider time, CancellationToken hostStopping)
+    : IStartupFilter, IDisposable
 {
     /// <summary>Carries the question, and the answer of a server that is not well.</summary>
     public const string Header = "ActiveActive-Health";
@@ -44,25 +48,41 @@ internal sealed class ApplicationHealth(HealthCheckService? checks, TimeProvider
     public static void AddTo(IServiceCollection services) => services.AddSingleton<IStartupFilter>(provider => new ApplicationHealth(
         provider.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Any(IsApplications)
             ? provider.GetService<HealthCheckService>() : null,
-        provider.GetService<TimeProvider>() ?? TimeProvider.System));
+        provider.GetService<TimeProvider>() ?? TimeProvider.System,
+        provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default));
 
     public static bool IsApplications(HealthCheckRegistration check) => !check.Tags.Contains(OwnHealthChecks.Tag);
 
     /// <inheritdoc/>
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(application => context =>
-        context.Request.Headers.Remove(Header, out var question) && checks is not null
-            ? AnswerAsync(context, mayDecline: question == Decline, application) : application(context)));
+    {
+        var isAsked = context.Request.Headers.Remove(Header, out var question);
+        // SignalR ends its connections only as the stop begins, and a silo listens until it has handed over. A client that came back
+        // meanwhile would hold up the stop until its limit.
+        if (hostStopping.IsCancellationRequested && (question == Decline || MayOpenConnection(context))) return DeclineAsync(context);
+        return isAsked && checks is not null ? AnswerAsync(context, mayDecline: question == Decline, application) : application(context);
+    }));
 
     /// <inheritdoc/>
     public void Dispose() => _stopping.Cancel();
+
+    /// <summary>A client with WebSockets may skip the negotiation.</summary>
+    private static bool MayOpenConnection(HttpContext context) =>
+        Negotiation.MayBe(context.Request) || context.Request.Headers.Upgrade.Count > 0 || HttpMethods.IsConnect(context.Request.Method);
+
+    private static Task DeclineAsync(HttpContext context)
+    {
+        context.Response.Headers[Header] = Declined;
+        context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        return Task.CompletedTask;
+    }
 
     private async Task AnswerAsync(HttpContext context, bool mayDecline, RequestDelegate application)
     {
         if (!_known.Task.IsCompleted) await BeginWatchingAsync();
         var isFailing = _isFailing;
-        if (isFailing) context.Response.Headers[Header] = mayDecline ? Declined : Failing;
-        if (isFailing && mayDecline) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-        else await application(context);
+        if (isFailing) context.Response.Headers[Header] = Failing;
+        await (isFailing && mayDecline ? DeclineAsync(context) : application(context));
     }
 
     /// <summary>Only once a gateway has asked: without one, nobody has a use for the checks' results.</summary>

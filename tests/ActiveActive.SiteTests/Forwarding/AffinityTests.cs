@@ -90,8 +90,32 @@ public sealed class AffinityTests(ShopGateway shop)
             gateway.Public, "GET", $"{a1.Url}/", null, "ActiveActive-Health: decline"), answer => answer.Status == 200);
     }
 
-    private static ApplicationStub HubServer(string name) =>
-        new(name) { Services = services => services.AddSignalR(), Routes = app => app.MapHub<Chat>("/chat") };
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Server_StillListensAsItStops_TakesNoNewConnection(bool skipsNegotiation)
+    {
+        await using var a1 = await HubServer("a1").StartAsync();
+        await using var b1 = await HubServer("b1").StartAsync();
+        await using var gateway = await ApplicationStub.GatewayAsync(
+            shop, $"Gateway:Application:a={a1.Url}", $"Gateway:Application:b={b1.Url}");
+        await using var direct = ConnectionTo(new(a1.Url));
+        await using var forwarded = ConnectionTo(gateway.Public.BaseAddress!);
+
+        a1.BeginToStop();
+
+        Assert.Contains("503", (await Assert.ThrowsAnyAsync<Exception>(() => direct.StartAsync(Stop))).Message, StringComparison.Ordinal);
+        await forwarded.StartAsync(Stop);
+        Assert.StartsWith("b1", await forwarded.InvokeAsync<string>(nameof(Chat.Where), Stop), StringComparison.Ordinal);
+
+        HubConnection ConnectionTo(Uri origin) => new HubConnectionBuilder().WithServerTimeout(LastResort.Limit)
+            .WithUrl(new Uri(origin, "/chat"), HttpTransportType.WebSockets, options => options.SkipNegotiation = skipsNegotiation).Build();
+    }
+
+    private static ApplicationStub HubServer(string name) => new(name)
+    {
+        Services = services => ApplicationHealth.AddTo(services.AddSignalR().Services), Routes = app => app.MapHub<Chat>("/chat"),
+    };
 
     private static async Task<string?[]> ServersAsync(HttpClient caller)
     {

@@ -68,6 +68,9 @@ internal sealed class ApplicationStub(string name, string? certificate = null, H
         return this;
     }
 
+    /// <summary>Tells its services that it stops, and goes on listening, as a silo does while it hands over.</summary>
+    public void BeginToStop() => _app!.Lifetime.StopApplication();
+
     /// <summary>Stops gracefully; it can be started again.</summary>
     public async ValueTask DisposeAsync()
     {

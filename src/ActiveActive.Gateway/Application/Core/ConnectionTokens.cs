@@ -10,10 +10,6 @@ internal static partial class ConnectionTokens
 {
     private const string Via = ".via.";
 
-    /// <summary>Whether a request may open a connection. Only its response tells.</summary>
-    public static bool MayNegotiate(string method, string path) =>
-        method == "POST" && path.AsSpan().TrimEnd('/').EndsWith("/negotiate", StringComparison.OrdinalIgnoreCase);
-
     /// <summary>Adds a server's name to the token in the response to a negotiation.</summary>
     /// <returns>Null if the response is something else.</returns>
     public static string? Mark(string response, string server)
