@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActiveActive.Arbitration;
+using Microsoft.Extensions.Caching.Distributed;
 
 namespace ActiveActive.Benchmarks.Application;
 
@@ -7,11 +8,15 @@ namespace ActiveActive.Benchmarks.Application;
 /// Makes requests within the silo, as a co-hosted front end does. In a site they are those that a gateway would send there: the ones whose
 /// first grain it owns.
 /// </summary>
-internal sealed class Callers(IClusterClient client, ILocalSiloDetails silo, IGroupOwnership? ownership = null)
+internal sealed class Callers(IClusterClient client, ILocalSiloDetails silo, IDistributedCache cache, IGroupOwnership? ownership = null)
 {
     public const string Streams = "memory";
 
     private static readonly string Text = new('e', 100);
+    private static readonly byte[] Session = new byte[1024];
+
+    /// <summary>As ASP.NET's session has it.</summary>
+    private static readonly DistributedCacheEntryOptions Sliding = new() { SlidingExpiration = TimeSpan.FromMinutes(20) };
 
     private long _lastKey;
 
@@ -43,7 +48,9 @@ internal sealed class Callers(IClusterClient client, ILocalSiloDetails silo, IGr
             return (requests, hops);
         })));
 
-        bool IsSentHere(string key) => ownership is null || groups[ownership.GroupOf(GrainId.Create(entry, key)).Value].IsServedHere;
+        // No gateway knows where an entry of the cache is.
+        bool IsSentHere(string key) =>
+            ownership is null || workload.IsOfCache || groups[ownership.GroupOf(GrainId.Create(entry, key)).Value].IsServedHere;
 
         string NewKey()
         {
@@ -60,6 +67,8 @@ internal sealed class Callers(IClusterClient client, ILocalSiloDetails silo, IGr
         "new" => ("part", Visiting(further: 0, writes: true)),
         "reminder" => ("alarm", RemindAsync),
         "event" => ("listener", PublishAsync),
+        "cache-read" => ("", ReadSessionAsync),
+        "cache-write" => ("", WriteSessionAsync),
         _ => throw new ArgumentException($"this build has no workload '{workload.Name}'.", nameof(workload)),
     };
 
@@ -69,6 +78,14 @@ internal sealed class Callers(IClusterClient client, ILocalSiloDetails silo, IGr
     private async Task<int> PublishAsync(string key)
     {
         await client.GetStreamProvider(Streams).GetStream<string>(StreamId.Create(ListenerGrain.Topic, key)).OnNextAsync(Text);
+        return 0;
+    }
+
+    private async Task<int> ReadSessionAsync(string key) => await cache.GetAsync(key) is null ? await WriteSessionAsync(key) : 0;
+
+    private async Task<int> WriteSessionAsync(string key)
+    {
+        await cache.SetAsync(key, Session, Sliding);
         return 0;
     }
 

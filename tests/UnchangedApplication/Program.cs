@@ -19,6 +19,9 @@ else
         .Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = "plain")
         .ConfigureEndpoints(IPAddress.Loopback, settings.GetValue<int>("Silo:SiloPort"), settings.GetValue<int>("Silo:GatewayPort")));
 
+if (settings.GetValue<bool>("HasCache") && settings["Silo:Site"] is not null) builder.Services.AddActiveActiveCache();
+else builder.Services.AddStackExchangeRedisCache(redis => redis.ConfigurationOptions = Database());
+
 // Never stopped: its data is thrown away, and deactivating all its grains would take long.
 var app = builder.Build();
 await app.StartAsync();

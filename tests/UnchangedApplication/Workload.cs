@@ -13,8 +13,12 @@ internal sealed record Workload(string Name, string Title, int Callers, int? Key
     public static readonly Workload New = new("new", "a new grain's first write", Callers: 64, Keys: null, PerSlice: 4_000);
     public static readonly Workload Reminder = new("reminder", "registering a reminder", Callers: 64, Keys: null, PerSlice: 4_000);
     public static readonly Workload Event = new("event", "a stream event", Callers: 64, Keys: 64, PerSlice: 20_000);
+    public static readonly Workload CacheRead = new("cache-read", "reading a session of 1 KiB from the cache", Callers: 64, Keys: 4096);
+    public static readonly Workload CacheWrite = new("cache-write", "writing one", Callers: 64, Keys: 4096);
 
-    public static readonly Workload[] All = [Read, Write, New, Reminder, Event];
+    public static readonly Workload[] All = [Read, Write, New, Reminder, Event, CacheRead, CacheWrite];
+
+    public bool IsOfCache => this == CacheRead || this == CacheWrite;
 }
 
 /// <summary>What a silo is to do before it answers.</summary>

@@ -15,12 +15,12 @@ internal sealed class ApplicationBenchmark(BenchmarkOptions options, Action<stri
     /// <returns>Whether every workload's run was valid.</returns>
     public async Task<bool> RunAsync(IEnumerable<Workload> workloads, string[] builds)
     {
-        var report = new ApplicationReport(baselines: builds is [] ? 2 : builds.Length);
+        var report = new ApplicationReport();
         foreach (var workload in workloads)
         {
             // New processes for each: collecting an earlier workload's grains would make single slices several times as costly.
-            await StartAsync(builds);
-            await MeasureAsync(workload, report);
+            var baselines = await StartAsync(workload, builds);
+            await MeasureAsync(workload, baselines, report);
             Dispose();
         }
 
@@ -34,17 +34,23 @@ internal sealed class ApplicationBenchmark(BenchmarkOptions options, Action<stri
         _systems.Clear();
     }
 
-    private async Task StartAsync(string[] builds)
+    /// <returns>How many of the first systems the others are compared with.</returns>
+    private async Task<int> StartAsync(Workload workload, string[] builds)
     {
-        string[] related = ["Strong:Affinity=prefix:/", .. options.SiloSettings];
+        string[] related = [workload.IsOfCache ? "HasCache=true" : "Strong:Affinity=prefix:/", .. options.SiloSettings];
         foreach (var build in builds) await Add(build).StartSitesAsync(related, build);
-        if (builds is [])
+        if (builds is [] && workload.IsOfCache)
+        {
+            await Add("Microsoft's Redis cache, two silos").StartPlainAsync(silos: 2);
+        }
+        else if (builds is [])
         {
             await Task.WhenAll(Add("plain, one silo").StartPlainAsync(silos: 1), Add("plain, two silos").StartPlainAsync(silos: 2));
             await Add("two sites, no rule").StartSitesAsync(options.SiloSettings);
         }
 
-        await Add("two sites, affinity").StartSitesAsync(related);
+        await Add(workload.IsOfCache ? "two sites" : "two sites, affinity").StartSitesAsync(related);
+        return builds is [] ? Math.Min(2, _systems.Count - 1) : builds.Length;
 
         ApplicationSystem Add(string name)
         {
@@ -54,7 +60,7 @@ internal sealed class ApplicationBenchmark(BenchmarkOptions options, Action<stri
         }
     }
 
-    private async Task MeasureAsync(Workload workload, ApplicationReport report)
+    private async Task MeasureAsync(Workload workload, int baselines, ApplicationReport report)
     {
         SystemMeter[] meters = [.. _systems.Select(system => new SystemMeter(system, workload, options.Slice))];
         foreach (var meter in meters)
@@ -76,6 +82,6 @@ internal sealed class ApplicationBenchmark(BenchmarkOptions options, Action<stri
         }
 
         await Task.WhenAll(meters.Select(meter => meter.EndAsync()));
-        report.Add(workload, [.. rounds], Interval.Of(control), meters);
+        report.Add(workload, [.. rounds], Interval.Of(control), meters, baselines);
     }
 }

@@ -6,12 +6,11 @@ using static System.FormattableString;
 namespace ActiveActive.Benchmarks.Application;
 
 /// <summary>A table for each workload, printed as soon as it is known, and every slice as JSON.</summary>
-/// <param name="baselines">How many of the first systems the others are compared with.</param>
-internal sealed class ApplicationReport(int baselines)
+internal sealed class ApplicationReport
 {
     private readonly Dictionary<string, Slice[][]> _rounds = [];
+    private readonly Dictionary<string, string[]> _systems = [];
     private readonly StringBuilder _text = new();
-    private string[] _systems = [];
 
     public bool IsValid { get; private set; } = true;
 
@@ -19,13 +18,15 @@ internal sealed class ApplicationReport(int baselines)
     /// <param name="rounds">Each has a slice of every system, and then the first one's second.</param>
     /// <param name="control">That over its first.</param>
     /// <param name="meters">Those of the systems.</param>
-    public void Add(Workload workload, Slice[][] rounds, Interval control, SystemMeter[] meters)
+    /// <param name="baselines">How many of the first systems the others are compared with.</param>
+    public void Add(Workload workload, Slice[][] rounds, Interval control, SystemMeter[] meters, int baselines)
     {
-        _systems = Array.ConvertAll(meters, meter => meter.Name);
+        var systems = Array.ConvertAll(meters, meter => meter.Name);
+        _systems.Add(workload.Name, systems);
         _rounds.Add(workload.Name, rounds);
         IsValid &= !Turns.IsVoid(control);
         Say($"\n**{workload.Title}**: {rounds.Length} rounds, control {control}{(Turns.IsVoid(control) ? ", VOID" : "")}\n");
-        Say($"| | {string.Concat(_systems[..baselines].Select(name => $"CPU time / {name} | "))}µs in silos + servers | a second | |");
+        Say($"| | {string.Concat(systems[..baselines].Select(name => $"CPU time / {name} | "))}µs in silos + servers | a second | |");
         Say($"|{string.Concat(Enumerable.Repeat("---|", baselines + 4))}");
         foreach (var (index, meter) in meters.Index())
         {

@@ -20,7 +20,7 @@ internal sealed class SystemMeter(ApplicationSystem system, Workload workload, T
     /// <summary>By how much the heaps have grown with each request. Only for new grains, once it has ended.</summary>
     public double BytesPerRequest { get; private set; }
 
-    private TimeSpan Lead => system.HasSites && workload != Workload.Read ? Deferred : TimeSpan.Zero;
+    private TimeSpan Lead => system.HasSites && workload != Workload.Read && workload != Workload.CacheRead ? Deferred : TimeSpan.Zero;
 
     /// <summary>Works until the JIT has all but stopped. It optimizes in spurts, so one quiet second is no proof.</summary>
     public async Task WarmUpAsync()

@@ -5,6 +5,7 @@ using ActiveActive.Silo.Web.Core;
 using ActiveActive.Testing;
 using ActiveActive.Tests.Habits;
 using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Hybrid;
 
 namespace ActiveActive.Tests.Web;
 
@@ -84,6 +85,26 @@ public sealed class CacheTests : IAsyncLifetime
         await Assert.ThrowsAsync<InvalidRequestException>(() => cache.SetAsync("large", new byte[Limit / 32], Lasting, Stop));
         await Assert.ThrowsAsync<InvalidRequestException>(() => cache.GetAsync(new('k', 5000), Stop));
         await Assert.ThrowsAsync<EncoderFallbackException>(() => cache.GetAsync("\ud800", Stop));
+    }
+
+    [Fact]
+    public async Task HybridCache_InTwoSites_SharesValuesAndRemovals()
+    {
+        await using var a = ServerIn(_sites.A);
+        await using var b = ServerIn(_sites.B);
+        var (first, second) = (a.GetRequiredService<HybridCache>(), b.GetRequiredService<HybridCache>());
+        // What a server has in its own memory stays for its LocalCacheExpiration, as with Redis.
+        var shared = new HybridCacheEntryOptions { Flags = HybridCacheEntryFlags.DisableLocalCache };
+
+        await first.SetAsync("price", 1, shared, cancellationToken: Stop);
+
+        Assert.Equal(1, await second.GetOrCreateAsync("price", _ => ValueTask.FromResult(2), shared, cancellationToken: Stop));
+        await first.RemoveAsync("price", Stop);
+        Assert.Equal(3, await second.GetOrCreateAsync("price", _ => ValueTask.FromResult(3), shared, cancellationToken: Stop));
+
+        static ServiceProvider ServerIn(TestSite site) =>
+            new ServiceCollection().AddSingleton<IGrainFactory>(site.Grains).AddHybridCache().Services.AddActiveActiveCache()
+                .BuildServiceProvider();
     }
 
     private static SharedCache CacheIn(TestSite site, long limit = 1 << 28) => new(site.Grains, limit, site.Clock);
