@@ -31,6 +31,10 @@ internal static class SiloInternals
 
     private static Func<object, ushort> VersionOfInvoker => field ??= Getter<ushort>(Invoker, "message", "InterfaceVersion");
 
+    private static Func<object, object> MessageOfInvoker => field ??= Getter<object>(Invoker, "message");
+
+    private static MethodInfo AddInvalidAddress => field ??= Method(TypeOf("Core", "Runtime.Message"), "AddToCacheInvalidationHeader", 2);
+
     private static MethodInfo GetDirector =>
         field ??= Method(TypeOf("Runtime", "Runtime.Versions.Compatibility.CompatibilityDirectorManager"), "GetDirector", 1);
 
@@ -87,6 +91,10 @@ internal static class SiloInternals
     /// <summary>The version of the interface that its caller has.</summary>
     public static ushort VersionOf(IIncomingGrainCallContext call) =>
         call.GetType() == Invoker ? VersionOfInvoker(call) : throw Changed("the context of a call");
+
+    /// <summary>Makes the answer to a call remove the called activation from the address cache of the silo that it goes to.</summary>
+    public static void InvalidateAddress(IIncomingGrainCallContext call) =>
+        AddInvalidAddress.Invoke(MessageOfInvoker(call), [call.TargetContext.Address, null]);
 
     /// <summary>By the settings, and by what <c>IManagementGrain</c> has changed since.</summary>
     public static Func<GrainInterfaceType, ICompatibilityDirector> Compatibility(IServiceProvider silo) =>

@@ -119,6 +119,19 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void Relay_BesideTheHolder_MigratesOnlyIfNoSiloGetsItsAnswer()
+    {
+        _silo = new(Self, NewArbiter());
+        _group.Learn(A, "a-2", new(1));
+        var fromSilo = Later with { IsFromSilo = true };
+
+        Assert.Equal((RulingKind.Redirect, ActivationFate.Withdraws), (AtRelay(fromSilo).Kind, AtRelay(fromSilo).Fate));
+        Assert.Equal(ActivationFate.Withdraws, AtRelay(fromSilo with { Caller = Caller.Router }).Fate);
+        Assert.Equal(ActivationFate.Migrates, AtRelay(fromSilo with { Caller = Caller.Nobody }).Fate);
+        Assert.Equal(ActivationFate.Migrates, AtRelay(new(Other, Caller.Router)).Fate);
+    }
+
+    [Fact]
     public void Race_RelayReachesTheSuccessorBeforeTheNewsDoes_IsNeverSentBack()
     {
         _silo = new(Self, NewArbiter());

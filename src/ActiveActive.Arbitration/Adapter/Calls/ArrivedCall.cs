@@ -48,5 +48,6 @@ internal readonly record struct ArrivedCall(
         IsToParticipant = Request.GetTarget() is ITransactionParticipant,
         AlwaysInterleaves = AlwaysInterleaves,
         IsFromItself = Sender == Context.TargetId,
+        IsFromSilo = CallSource.IsInSilo(Context.SourceId),
     };
 }

@@ -82,7 +82,7 @@ internal sealed class StrongIncomingFilter(
         {
             var (ruling, changed) =
                 group.Decide(facts with { Waited = engine.Now - began, IsTurnedAway = refusal is not null }, activation);
-            StrongRedirects.CarryOut(ruling.Fate, activation);
+            StrongRedirects.CarryOut(ruling.Fate, activation, call);
             switch (ruling.Kind)
             {
                 case RulingKind.Serve or RulingKind.ServeAside:

@@ -13,9 +13,10 @@ internal sealed class StrongRedirects(
     /// <inheritdoc cref="CallFacts.IsBehindOthers"/>
     public bool IsBehindOthers(in ArrivedCall call, GroupId group) => call.Caller == Caller.Nobody && oneWay.Keeps(group);
 
-    public static void CarryOut(ActivationFate fate, StrongActivation activation)
+    public static void CarryOut(ActivationFate fate, StrongActivation activation, in ArrivedCall call)
     {
         if (fate == ActivationFate.Stays) return;
+        if (fate == ActivationFate.Withdraws) SiloInternals.InvalidateAddress(call.Context);
         if (activation.Relay is { } relay) relay.Meet(fate);
         else activation.Context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state has changed"));
     }

@@ -72,6 +72,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         (Holders, Guests) = (new(engine, locator, subleases, silos, logger), new(engine, engine.Cells, engine.Outboxes, subleases, silos));
         HandOvers = new(engine, residents, placed, logger);
         Stop = new(engine, HandOvers, Holders, services, logger);
+        Migrations = new(engine);
         foreach (var group in placed) Connect(group);
         _admission = new(Engine, _arbiter, logger);
     }
@@ -91,6 +92,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public GroupHandOvers HandOvers { get; }
 
     public GracefulStop Stop { get; }
+
+    public RelayMigrations Migrations { get; }
 
     /// <inheritdoc/>
     public SiteId Site => Engine.Site;

@@ -41,10 +41,7 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
         if (_runtime.Stop.HasBegun) _runtime.Stop.WaitFor(Context.Deactivated);
         Context.Scheduler.QueueAction(() =>
         {
-            // If the holder dies meanwhile, calls waiting for the migration must not hang.
-            if (fate == ActivationFate.Migrates)
-                Context.Migrate([], new CancellationTokenSource(_runtime.Engine.Options.ServingWait).Token);
-            else
+            if (fate != ActivationFate.Migrates || !_runtime.Migrations.TryBegin(Context))
                 Context.Deactivate(MakesWay, CancellationToken.None);
         });
     }

@@ -19,6 +19,9 @@ internal readonly record struct CallFacts(GrainId Grain, Caller Caller)
 
     public bool IsFromItself { get; init; }
 
+    /// <summary>Whether a silo has sent it, if only for another site, and not passed it on for a client.</summary>
+    public bool IsFromSilo { get; init; }
+
     /// <summary>Whether earlier one-way calls to its group are being kept.</summary>
     public bool IsBehindOthers { get; init; }
 

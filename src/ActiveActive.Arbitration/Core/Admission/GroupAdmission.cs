@@ -95,6 +95,10 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     private static Ruling Answer(in CallFacts call, RulingKind kind, GroupLocation location, ActivationFate fate = ActivationFate.Stays) =>
         new(call.Caller == Caller.Nobody ? RulingKind.Keep : kind, location, fate);
 
+    /// <summary>In a silo of the owning site that may not run its grain.</summary>
+    private static ActivationFate FateOfRelay(in CallFacts call) =>
+        call is { IsFromSilo: true, Caller: not Caller.Nobody } ? ActivationFate.Withdraws : ActivationFate.Migrates;
+
     private static bool IsSuspended(SiloOwnership silo, MonotonicTime now, in ActivationFacts activation) =>
         activation.Sublease?.Standing == SubleaseStanding.Paused
         || (activation.Holder is { Phase: not HolderPhase.Closed } holder && now >= silo.LeaseOf(holder));
@@ -159,7 +163,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
             return call.Listings < 2 && !silo.HasEnded
                 ? new(RulingKind.ReadArbiter, location)
                 : Answer(call, RulingKind.Redirect, location, ActivationFate.Ends);
-        if (owner.Silo != silo.Self.Silo) return Answer(call, RulingKind.Redirect, location, isRelay ? ActivationFate.Migrates : fate);
+        if (owner.Silo != silo.Self.Silo) return Answer(call, RulingKind.Redirect, location, isRelay ? FateOfRelay(call) : fate);
 
         // Another silo has said that the group is here before the arbiter's listing does.
         return mayAsk && call.Listings == 0

@@ -45,6 +45,9 @@ internal enum ActivationFate
     /// <summary>The next call needs another activation.</summary>
     Ends,
 
-    /// <summary>It goes to the holder. If it only ended, silos with its cached address would activate it here again.</summary>
+    /// <summary>It ends, and the calling silo forgets its address. With that, the next call would activate it here again.</summary>
+    Withdraws,
+
+    /// <summary>It goes to the holder, since no answer passes the silo that has its address (see <c>RelayMigrations</c>).</summary>
     Migrates,
 }

@@ -1,0 +1,99 @@
+using ActiveActive.Arbitration;
+using ActiveActive.Tests.Placement;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Concurrency;
+using Orleans.Configuration;
+
+namespace ActiveActive.Tests.Strong;
+
+/// <summary>S12: after a handover within a site, calls still go to the addresses that silos have cached.</summary>
+public sealed class StaleAddressTests
+{
+    [Fact]
+    public async Task Activation_CallsAnotherGrainThatHasMoved_Completes()
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var first = Misplace(sites, Step.Calling);
+        Misplace(sites, Step.Called);
+
+        var silo = await first.TellSiloAsync();
+
+        Assert.Equal(sites.AddressOf(sites.Holder), silo);
+    }
+
+    [Fact]
+    public async Task OneWayCall_WhileAnotherGrainIsSlowToActivate_Arrives()
+    {
+        var steps = new Steps();
+        // Either of Orleans' timeouts would end the wait too.
+        var never = TimeSpan.FromHours(1);
+        await using var sites = await GuestSites.StartAsync(silo => silo.Services.AddSingleton(steps)
+            .PostConfigure<GrainCollectionOptions>(grains => grains.ActivationTimeout = never)
+            .PostConfigure<SiloMessagingOptions>(calls => calls.ResponseTimeout = calls.SystemResponseTimeout = never));
+        var (slow, other) = (Misplace(sites, Step.Slow), Misplace(sites, Step.Called));
+        await slow.NotifyAsync();
+        await steps.Activating.Task.WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken);
+
+        await other.NotifyAsync();
+
+        Assert.Equal(Step.Called, await steps.Notified.Task.WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken));
+        steps.GoOn.SetResult();
+    }
+
+    /// <summary>The holder's reference to a grain whose address, for that silo, is still the other one.</summary>
+    private static IStep Misplace(GuestSites sites, string key)
+    {
+        var grain = sites.Get<IGrainFactory>(sites.Holder).GetGrain<IStep>(key);
+        SiloInternals.LocatorsOf(sites.Sites.A.ServicesOf(sites.Holder))(grain.GetGrainId().Type)
+            .UpdateCache(grain.GetGrainId(), sites.AddressOf(sites.Guest));
+        return grain;
+    }
+
+    [Alias("test.IStep")]
+    public interface IStep : IGrainWithStringKey
+    {
+        [Alias("TellSilo")]
+        Task<SiloAddress?> TellSiloAsync();
+
+        [Alias("Notify"), OneWay]
+        Task NotifyAsync();
+    }
+
+    public sealed class Steps
+    {
+        public TaskCompletionSource Activating { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource GoOn { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource<string> Notified { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    /// <summary>Its state makes it run only at its group's holder.</summary>
+    [GrainType("test.step")]
+    public sealed class Step : Grain, IStep
+    {
+        public const string Calling = "calling";
+        public const string Called = "called";
+        public const string Slow = "slow";
+
+        public Step([StrongState("step")] IStrongState<Documentation.Readme.Show> state) => ArgumentNullException.ThrowIfNull(state);
+
+        private Steps Steps => ServiceProvider.GetRequiredService<Steps>();
+
+        public override async Task OnActivateAsync(CancellationToken cancellationToken)
+        {
+            if (this.GetPrimaryKeyString() == Calling) await GrainFactory.GetGrain<IStep>(Called).TellSiloAsync();
+            if (this.GetPrimaryKeyString() != Slow) return;
+            Steps.Activating.TrySetResult();
+            await Steps.GoOn.Task.WaitAsync(cancellationToken);
+        }
+
+        public Task<SiloAddress?> TellSiloAsync() => Task.FromResult(GrainContext.Address.SiloAddress);
+
+        public Task NotifyAsync()
+        {
+            Steps.Notified.TrySetResult(this.GetPrimaryKeyString());
+            return Task.CompletedTask;
+        }
+    }
+}
