@@ -23,8 +23,7 @@ internal static class OwnPrograms
         var isOwn = program is not null || (plan.Options.OnlyPlanned && process.Role is ProcessRole.Silo or ProcessRole.Gateway);
         if (isOwn && PrefixedSettings.AreReadBy(program))
             process = process with { Environment = PrefixedSettings.Of(process.Environment, given) };
-        if (isOwn || (process.Role == ProcessRole.Gateway && plan.Options.SiloProgram is not null))
-            process = process with { Environment = WithWebKeys(process.Environment, plan) };
+        if (isOwn) process = process with { Environment = WithWebKeys(process.Environment, plan.Folder) };
         if (program is null) return process;
         var settings = FilesOf(Path.GetFullPath(program), Environment.CurrentDirectory);
         // Without a prefix it wins over an address in appsettings.json, which the silos cannot share.
@@ -47,12 +46,12 @@ internal static class OwnPrograms
         return settings;
     }
 
-    /// <summary>A gateway gets it for the front ends, whose settings are taken from there.</summary>
-    private static Dictionary<string, string> WithWebKeys(IReadOnlyDictionary<string, string> settings, WorldPlan plan)
+    /// <summary>Adds the secret of the key ring. Aspire's front ends take it from their gateway's settings.</summary>
+    public static Dictionary<string, string> WithWebKeys(IReadOnlyDictionary<string, string> settings, WorldFolder folder)
     {
-        OperationsKeyFile.ReadOrCreate(plan.Folder.WebKeysFile);
+        OperationsKeyFile.ReadOrCreate(folder.WebKeysFile);
         var all = new Dictionary<string, string>(settings, StringComparer.OrdinalIgnoreCase);
-        all.TryAdd("WebKeys__SecretFile", plan.Folder.WebKeysFile);
+        all.TryAdd("WebKeys__SecretFile", folder.WebKeysFile);
         return all;
     }
 

@@ -25,7 +25,7 @@ internal static class SettingsFiles
     public static void WriteClient(WorldFolder folder, ProcessSpec gateway)
     {
         var script = folder.ClientOf(gateway.Site);
-        var settings = PlannedWorld.ClientSettings(gateway.Environment).ToDictionary();
+        var settings = PlannedWorld.ClientSettings(OwnPrograms.WithWebKeys(gateway.Environment, folder)).ToDictionary();
         Write(script + ".env", PrefixedSettings.Of(settings, new Dictionary<string, string>()));
         Write(script, Private | UnixFileMode.UserExecute, [Script]);
     }

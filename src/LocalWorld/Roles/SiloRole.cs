@@ -19,7 +19,9 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
             [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))];
         if (!plan.Options.OwnSilos) return Task.FromResult<IReadOnlyList<ProcessSpec>>(specs);
         foreach (var silo in specs)
-            SettingsFiles.Write(plan.Folder.SettingsOf(silo.Name), PrefixedSettings.Of(silo.Environment, plan.Options.SiloSettings));
+            SettingsFiles.Write(
+                plan.Folder.SettingsOf(silo.Name),
+                PrefixedSettings.Of(OwnPrograms.WithWebKeys(silo.Environment, plan.Folder), plan.Options.SiloSettings));
         return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
     }
 

@@ -56,6 +56,18 @@ public sealed class OwnProgramsTests
         Assert.NotEqual(own, world.Processes.Single(process => process.Name == "a-2").Environment["URLS"]);
     }
 
+    [Fact]
+    public async Task Silo_ThatTheUserStarts_HasTheSecretOfTheKeyRing()
+    {
+        using var http = new HttpClient();
+        var options = new WorldOptions { Data = $"{_folder}/world", OnlyPlanned = true, OwnSilos = true };
+
+        using var world = await PreparedWorld.OpenAsync(options, http, TimeProvider.System, TestContext.Current.CancellationToken);
+
+        var folder = world.Plan.Folder;
+        Assert.Contains($"WebKeys__SecretFile={folder.WebKeysFile}", File.ReadLines(folder.SettingsOf("b-1")));
+    }
+
     /// <summary>What a build leaves beside a program.</summary>
     private string WriteProgram()
     {

@@ -30,6 +30,7 @@ public sealed class FrontEndTests
         Assert.Equal("polls", builder.Configuration["Gateway:ServiceId"]);
         Assert.Equal(a.ClusterId, builder.Configuration["Clusters:a:ClusterId"]);
         Assert.Equal(a.MembershipConnectionString, builder.Configuration["Clusters:a:Membership:ConnectionString"]);
+        Assert.Equal(File.ReadAllText(world.Plan.Folder.WebKeysFile), File.ReadAllText(builder.Configuration["WebKeys:SecretFile"]!));
         Assert.Contains(PlainReporter.Addresses(world.Plan, "key"), line => line.Contains(script, StringComparison.Ordinal));
     }
 }
