@@ -16,7 +16,7 @@ internal static class WebStateReport
 {
     /// <param name="services">The application's services.</param>
     /// <param name="provider">The same, built.</param>
-    /// <param name="assemblies">Where its hubs may be, besides its program. They are mapped too late to be seen.</param>
+    /// <param name="assemblies">Where its hubs may be, besides its program and its libraries. They are mapped too late to be seen.</param>
     /// <param name="isDeployed">Whether these are the settings of more than one server. Otherwise a deployment may add the secret.</param>
     public static IEnumerable<WebState> Read(
         IServiceCollection services, IServiceProvider provider, IEnumerable<Assembly> assemblies, bool isDeployed)
@@ -28,7 +28,7 @@ internal static class WebStateReport
                 : new("session", "in one server's memory",
                     "Users lose it in each release and failover. Call builder.Services.AddActiveActiveCache().");
         if (Last(typeof(HubLifetimeManager<>)) is not { } backplane) yield break;
-        Assembly[] own = [.. assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>().Distinct()];
+        Assembly[] own = [.. WithLibraries(assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>()).Where(UsesSignalR)];
         var hasBackplane = backplane.ImplementationType != typeof(DefaultHubLifetimeManager<>);
         foreach (var hub in own.SelectMany(HubsIn))
             yield return OfHub(hub, hasBackplane || Last(typeof(HubLifetimeManager<>).MakeGenericType(hub)) is not null, own);
@@ -56,7 +56,37 @@ internal static class WebStateReport
         hasBackplane ? new(hub.Name, "a hub with a backplane")
         : !own.Any(MaySendToOthers) ? new(hub.Name, "a hub without a backplane; it needs none while it sends only to its caller")
         : new(hub.Name, "a hub without a backplane",
-            "A message to a group, a user or all reaches only the clients of the server that sends it. Add a backplane.");
+            "The application sends to groups, users or all, and through this hub that reaches only the clients of the server that sends "
+            + "it. Add a backplane, unless this hub only answers its caller.");
+
+    /// <summary>Adds all that they refer to, except for the platform's.</summary>
+    private static List<Assembly> WithLibraries(IEnumerable<Assembly> assemblies)
+    {
+        var found = assemblies.Distinct().ToList();
+        var seen = found.Select(assembly => assembly.GetName().Name).ToHashSet();
+        for (var next = 0; next < found.Count; next++)
+            found.AddRange(found[next].GetReferencedAssemblies()
+                .Where(library => seen.Add(library.Name) && !IsOfPlatform(library.Name!)).Select(TryLoad).OfType<Assembly>());
+        return found;
+    }
+
+    private static bool IsOfPlatform(string library) =>
+        library.Split('.')[0] is "System" or "Microsoft" or "Orleans" || library == typeof(WebStateReport).Assembly.GetName().Name;
+
+    private static Assembly? TryLoad(AssemblyName library)
+    {
+        try
+        {
+            return Assembly.Load(library);
+        }
+        catch (Exception error) when (error is IOException or BadImageFormatException)
+        {
+            return null; // an optional dependency, which the program cannot use either
+        }
+    }
+
+    private static bool UsesSignalR(Assembly assembly) =>
+        assembly.GetReferencedAssemblies().Any(library => library.Name == typeof(Hub).Assembly.GetName().Name);
 
     /// <summary>Whether it uses any of SignalR's ways to address a client that has not called.</summary>
     private static bool MaySendToOthers(Assembly assembly)

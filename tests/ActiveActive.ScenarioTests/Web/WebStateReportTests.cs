@@ -9,8 +9,8 @@ public sealed class WebStateReportTests
     [Fact]
     public void Application_WithItsDefaults_IsWarnedOfItsSessionAndHubAndOnceDeployedOfItsKeys()
     {
-        Assert.Equal(["session", "Talk"], WarnedOf(_ => { }, isDeployed: false));
-        Assert.Equal(["data-protection", "session", "Talk"], WarnedOf(_ => { }, isDeployed: true));
+        Assert.Equal(["session", nameof(Talk)], WarnedOf(_ => { }, isDeployed: false));
+        Assert.Equal(["data-protection", "session", nameof(Talk)], WarnedOf(_ => { }, isDeployed: true));
     }
 
     [Fact]
@@ -39,13 +39,8 @@ public sealed class WebStateReportTests
         services.AddSignalR();
         add(services);
         using var provider = services.BuildServiceProvider();
-        var report = WebStateReport.Read(services, provider, [typeof(Talk).Assembly], isDeployed);
+        var report = WebStateReport.Read(services, provider, assemblies: [], isDeployed);
         return [.. report.Where(part => part.Warning is not null).Select(part => part.Name)];
-    }
-
-    private sealed class Talk : Hub
-    {
-        public Task Say(string text) => Clients.All.SendAsync("said", text);
     }
 
     private sealed class Backplane<THub>(ILogger<DefaultHubLifetimeManager<THub>> logger) : DefaultHubLifetimeManager<THub>(logger)
