@@ -42,7 +42,9 @@ internal sealed class SharedCache(IGrainFactory grains, long sizeLimit, TimeProv
         var shard = ShardOf(key);
         if (Math.Min(MostValueBytes, Room / 2) is var most && value.Length > most)
             throw new InvalidRequestException(
-                nameof(value), $"the entry has {value.Length} bytes. The most is 2 MiB, or a 64th of the cache's size limit: here {most}.");
+                nameof(value),
+                $"the entry has {value.Length} bytes. The most is 2 MiB, or a 64th of the cache's size limit: here {most}. "
+                + (most < MostValueBytes ? "Raise the sizeLimit of AddActiveActiveCache." : "Split it, or keep it elsewhere."));
         var lifetime = options.AbsoluteExpirationRelativeToNow ?? options.AbsoluteExpiration - time.GetUtcNow();
         if (lifetime <= TimeSpan.Zero)
             throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, "The expiry must be in the future.");
@@ -66,7 +68,8 @@ internal sealed class SharedCache(IGrainFactory grains, long sizeLimit, TimeProv
         ArgumentNullException.ThrowIfNull(key);
         // Text that is not Unicode would be stored as another key.
         var bytes = StrictUtf8.Encoding.GetBytes(key);
-        if (bytes.Length > MostKeyBytes) throw new InvalidRequestException(nameof(key), $"a key has at most {MostKeyBytes} bytes.");
+        if (bytes.Length > MostKeyBytes)
+            throw new InvalidRequestException(nameof(key), $"a key has at most {MostKeyBytes} bytes: use a hash of this one.");
         return Shard((int)(XxHash32.HashToUInt32(bytes) % ICacheGrain.Shards));
     }
 

@@ -51,7 +51,8 @@ internal sealed partial class SharedKeyRing(
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
         {
             throw new ConfigurationException(
-                "WebKeys:SecretFile", file, $"{error.Message} Give all servers the same file, made by: openssl rand -hex 32");
+                "WebKeys:SecretFile", file,
+                $"{error.Message} Give it the file that the other servers have. For a new ring, make one with: openssl rand -hex 32");
         }
     }
 

@@ -12,7 +12,7 @@ using Orleans;
 namespace ActiveActive.Operations.Web;
 
 /// <summary>Shares the key ring of an application that uses data protection and has chosen no place for its keys.</summary>
-internal static class WebKeysHosting
+internal static partial class WebKeysHosting
 {
     /// <summary>Call it after the service that starts Orleans has been added.</summary>
     /// <param name="services">The application's services, to which it may add data protection before or afterwards.</param>
@@ -53,9 +53,13 @@ internal static class WebKeysHosting
     {
         var (options, loggers) = (services.GetRequiredService<WebKeysOptions>(), services.GetRequiredService<ILoggerFactory>());
         SharedKeyRing.ReadSecret(options.SecretFile);
+        var earlier = ReadEarlier(options);
+        var logger = loggers.CreateLogger<SharedKeyRing>();
+        if (earlier.Count > 0) LogEarlierKeys(logger, earlier.Count);
+        else if (options.ImportFolder.Length > 0) LogNoEarlierKeys(logger, options.ImportFolder);
         var ring = new SharedKeyRing(
-            options, () => services.GetRequiredService<IGrainFactory>().GetGrain<IWebKeysGrain>(options.Name), ReadEarlier(options),
-            ClockOf(services), loggers.CreateLogger<SharedKeyRing>());
+            options, () => services.GetRequiredService<IGrainFactory>().GetGrain<IWebKeysGrain>(options.Name), earlier, ClockOf(services),
+            logger);
         // A silo that is stopping takes no calls, and the keys that are known serve the last requests.
         services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(ring.Dispose);
         return ring;
@@ -75,4 +79,10 @@ internal static class WebKeysHosting
             throw new ConfigurationException("WebKeys:ImportFolder", folder.FullName, $"a key file cannot be read: {error.Message}");
         }
     }
+
+    [LoggerMessage(3, LogLevel.Information, "{Count} earlier key files are added to the shared key ring")]
+    private static partial void LogEarlierKeys(ILogger logger, int count);
+
+    [LoggerMessage(4, LogLevel.Warning, "no key is brought along: WebKeys:ImportFolder, {Folder}, has no key-*.xml files")]
+    private static partial void LogNoEarlierKeys(ILogger logger, string folder);
 }

@@ -25,9 +25,9 @@ internal sealed class WebKeysOptions
         problems.Require(
             options.Name.Length is > 0 and <= MostNameLength && options.Name.All(c => char.IsAsciiLetterOrDigit(c) || c == '-'),
             "WebKeys:Name", options.Name, $"1 to {MostNameLength} letters, digits and hyphens.");
-        problems.Require(
-            options.ImportFolder.Length == 0 || (options.SecretFile.Length > 0 && Directory.Exists(options.ImportFolder)),
-            "WebKeys:ImportFolder", options.ImportFolder, "name a folder that exists, and set WebKeys:SecretFile too.");
+        if (options.ImportFolder.Length == 0) return options;
+        problems.Require(Directory.Exists(options.ImportFolder), "WebKeys:ImportFolder", options.ImportFolder, "there is no such folder.");
+        problems.Require(options.SecretFile.Length > 0, "WebKeys:ImportFolder", options.ImportFolder, "it needs WebKeys:SecretFile too.");
         return options;
     }
 }
