@@ -12,6 +12,7 @@ import shutil
 import signal
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 from engine import Engine
@@ -24,11 +25,13 @@ PAGE = "run/deployment.md"
 DEPLOY = "activeactive deploy Orders/Orders.csproj --front-end Front/Front.csproj --domain orders.example"
 HOSTS = ["10.0.1.5", "10.0.2.5", "10.0.3.5"]
 MOST_CONTAINERS = 12
-SSH = '#!/bin/sh\nmkdir -p "$HOSTS/$1" && cd "$HOSTS/$1" && exec sh -c "$2"\n'
+# Both sites' hosts publish one port on all their addresses, and here each has only one.
+SSH = '#!/bin/sh\nmkdir -p "$HOSTS/$1" && cd "$HOSTS/$1" && PUBLISH_ADDRESS=$1 exec sh -c "$2"\n'
 
 
 def write_deployment(user: User, command: str, doors: list[tuple[str, int]]) -> None:
-    print(user.type(PAGE, command))
+    print(said := user.type(PAGE, command))
+    assert "is not checked" not in said, "it cannot check the front end"
     with open(user.folder / "deploy/settings/silo.env", "a") as settings:
         settings.writelines(f"ActiveActive__{key}={value}\n" for key, value in SMALL.items())
     user.callers.go_to(doors, f"{user.folder}/deploy/secrets/a/client/services.pem")
@@ -90,10 +93,14 @@ def on_one_machine(user: User) -> None:
     move_out(user)
 
 
-def on_three_hosts(user: User) -> None:
+def use_three_hosts(user: User) -> None:
     (user.folder / "tools/ssh").write_text(SSH)
     (user.folder / "tools/ssh").chmod(0o755)
     user.environment["HOSTS"] = f"{user.folder}/hosts"
+
+
+def on_three_hosts(user: User) -> None:
+    use_three_hosts(user)
     write_deployment(user, f"{DEPLOY} --hosts {','.join(HOSTS)}", [(HOSTS[0], 18080), (HOSTS[1], 18080)])
     user.type(PAGE, "deploy/update")
     secrets = {host: os.listdir(user.folder / "hosts" / host / "activeactive/orders/secrets") for host in HOSTS}
@@ -106,6 +113,19 @@ def on_three_hosts(user: User) -> None:
 
 
 def main(feed: Path, way: str, folder: Path) -> int:
+    def act(user: User) -> None:
+        user.prepare(feed)
+        user.start_database()
+        user.on_plain_orleans(user.callers.change_each)
+        {"machine": on_one_machine, "hosts": on_three_hosts}[way](user)
+        user.run("docker stop $(docker ps --quiet --filter name=silo); docker rm --force $(docker ps --all --quiet)")
+        user.on_plain_orleans(lambda: None)
+
+    return on_engine(folder, act)
+
+
+def on_engine(folder: Path, act: Callable[[User], None]) -> int:
+    """Gives a user a Docker engine with the third parties' images. Returns the exit code."""
     for stale in ("user", "context"):
         shutil.rmtree(folder / stale, ignore_errors=True)
     (folder / "user").mkdir(parents=True)
@@ -116,12 +136,7 @@ def main(feed: Path, way: str, folder: Path) -> int:
             engine.run("ip", "address", "add", f"{address}/32", "dev", "lo")
         third_party = user.run(f"cat {PROJECT}/Dockerfile {PROJECT}/deploy/services.yml | grep -oE '[^ ]*(aspnet|postgres|etcd|openssl):[^ ]+'")
         make(engine, f"{folder}/context", sorted(set(third_party.split())))
-        user.prepare(feed)
-        user.start_database()
-        user.on_plain_orleans(user.callers.change_each)
-        {"machine": on_one_machine, "hosts": on_three_hosts}[way](user)
-        user.run("docker stop $(docker ps --quiet --filter name=silo); docker rm --force $(docker ps --all --quiet)")
-        user.on_plain_orleans(lambda: None)
+        act(user)
         return 0
     except (AssertionError, OSError, RuntimeError) as failure:
         say(f"FAILED: {failure}")

@@ -79,10 +79,7 @@ class User:
             process.send_signal(signal.SIGQUIT if name == "database" else signal.SIGTERM)
             process.wait()
 
-    def prepare(self, feed: Path) -> None:
-        """Builds the plain application, and then moves it in as docs/start/moving-in.md says. Only this needs a registry."""
-        for project in ("Contracts", "Orders", "Front"):
-            shutil.copytree(HERE / project, self.folder / project)
+    def use_feed(self, feed: Path) -> None:
         # The machine's packages save downloads, but not an earlier build of ours.
         (self.folder / "known").mkdir()
         for package in Path(os.environ.get("NUGET_PACKAGES", Path.home() / ".nuget/packages")).iterdir():
@@ -91,6 +88,12 @@ class User:
         (self.folder / "nuget.config").write_text(
             f'<configuration><packageSources><add key="packed" value="{feed}" /></packageSources>'
             f'<fallbackPackageFolders><add key="known" value="{self.folder}/known" /></fallbackPackageFolders></configuration>')
+
+    def prepare(self, feed: Path) -> None:
+        """Builds the plain application, and then moves it in as docs/start/moving-in.md says. Only this needs a registry."""
+        for project in ("Contracts", "Orders", "Front"):
+            shutil.copytree(HERE / project, self.folder / project)
+        self.use_feed(feed)
         self.run("for project in Orders Front; do dotnet publish $project -v quiet -o plain/$project; done", inside=False)
         self.run("dotnet tool install activeactive --tool-path tools; dotnet add Orders package ActiveActive.Orleans; "
                  "dotnet add Front package ActiveActive.Client.Web", inside=False)
