@@ -13,8 +13,11 @@ internal sealed partial class FrontEndReport(
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<FrontEndReport>(provider, services, application))
         .AddHostedService(provider => provider.GetRequiredService<FrontEndReport>());
 
-    public CheckResult Check() => CheckResult.Of([.. Read(isDeployed: false).Select(part => ("web", part.Name, part.How, part.Warning))])
-        with { Facts = () => new { HasConnections = WebStateReport.HasConnections(provider) } };
+    public CheckResult Check()
+    {
+        var report = CheckResult.Of([.. Read(isDeployed: false).Select(part => ("web", part.Name, part.How, part.Warning))]);
+        return report with { Facts = () => new { HasConnections = WebStateReport.HasConnections(provider) } };
+    }
 
     public Task StartAsync(CancellationToken cancellationToken)
     {

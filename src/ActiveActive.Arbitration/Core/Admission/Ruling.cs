@@ -45,7 +45,7 @@ internal enum ActivationFate
     /// <summary>The next call needs another activation.</summary>
     Ends,
 
-    /// <summary>It ends, and the calling silo forgets its address. With that, the next call would activate it here again.</summary>
+    /// <summary>It ends, and the calling silo forgets its address, or its next call would activate it here again.</summary>
     Withdraws,
 
     /// <summary>It goes to the holder, since no answer passes the silo that has its address (see <c>RelayMigrations</c>).</summary>
