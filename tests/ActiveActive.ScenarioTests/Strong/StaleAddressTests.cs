@@ -21,6 +21,18 @@ public sealed class StaleAddressTests
         Assert.Equal(sites.AddressOf(sites.Holder), silo);
     }
 
+    /// <summary>Many, since a call that is sent again while the relay still deactivates finds its way by itself.</summary>
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Calls_FromTheHolderOrTheFormerOne_ReachTheGrains(bool isFromHolder)
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var caller = isFromHolder ? sites.Holder : sites.Guest;
+
+        var silos = await Task.WhenAll(Enumerable.Range(0, 200).Select(key => Misplace(sites, $"{key}", caller).TellSiloAsync()));
+
+        Assert.Equal(sites.AddressOf(sites.Holder), Assert.Single(silos.Distinct()));
+    }
+
     [Fact]
     public async Task OneWayCall_WhileAnotherGrainIsSlowToActivate_Arrives()
     {
@@ -40,11 +52,12 @@ public sealed class StaleAddressTests
         steps.GoOn.SetResult();
     }
 
-    /// <summary>The holder's reference to a grain whose address, for that silo, is still the other one.</summary>
-    private static IStep Misplace(GuestSites sites, string key)
+    /// <summary>A reference of a silo, by default the holder, which still has the grain's address beside the holder.</summary>
+    private static IStep Misplace(GuestSites sites, string key, int? caller = null)
     {
-        var grain = sites.Get<IGrainFactory>(sites.Holder).GetGrain<IStep>(key);
-        SiloInternals.LocatorsOf(sites.Sites.A.ServicesOf(sites.Holder))(grain.GetGrainId().Type)
+        var silo = sites.Sites.A.ServicesOf(caller ?? sites.Holder);
+        var grain = silo.GetRequiredService<IGrainFactory>().GetGrain<IStep>(key);
+        SiloInternals.LocatorsOf(silo)(grain.GetGrainId().Type)
             .UpdateCache(grain.GetGrainId(), sites.AddressOf(sites.Guest));
         return grain;
     }

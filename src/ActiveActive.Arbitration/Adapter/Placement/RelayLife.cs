@@ -41,8 +41,9 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
         if (_runtime.Stop.HasBegun) _runtime.Stop.WaitFor(Context.Deactivated);
         Context.Scheduler.QueueAction(() =>
         {
-            if (fate != ActivationFate.Migrates || !_runtime.Migrations.TryBegin(Context))
-                Context.Deactivate(MakesWay, CancellationToken.None);
+            if (fate == ActivationFate.Migrates && _runtime.Migrations.TryBegin(Context)) return;
+            if (fate != ActivationFate.Ends) ForgetAddressAsync().Ignore();
+            Context.Deactivate(MakesWay, CancellationToken.None);
         });
     }
 
@@ -66,6 +67,14 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
     }
 
     public void OnRehydrate(IRehydrationContext rehydrationContext) => HasMigrated = true;
+
+    /// <summary>Orleans leaves an ended activation in its own silo's cache, so that silo's calls would keep creating relays.</summary>
+    private async Task ForgetAddressAsync()
+    {
+        var directory = SiloInternals.LocatorsOf(Context.ActivationServices)(Context.GrainId.Type);
+        await Context.Deactivated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        directory.InvalidateCache(Context.Address);
+    }
 
     private void OnArrival() => _runtime.Engine.Pacer.Post(Pacer.Deactivations, () => Context.Scheduler.QueueAction(() =>
     {
