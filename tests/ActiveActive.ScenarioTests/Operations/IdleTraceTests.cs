@@ -9,6 +9,7 @@ namespace ActiveActive.Tests.Operations;
 public sealed class IdleTraceTests
 {
     private static readonly ConcurrentDictionary<string, int> Calls = new();
+    private static readonly System.Diagnostics.ActivitySource Marks = new("ActiveActive.Tests");
 
     [Fact]
     public Task Silos_Idle_SendNoSpans_AndACallAcrossSitesIsOneTrace() => OwnProcess.RunAsync(SilosAsync, "always_on");
@@ -82,10 +83,14 @@ public sealed class IdleTraceTests
             interfaces.All(name => Calls.GetValueOrDefault(name) >= 6) ? null : string.Join(", ", Calls)));
     }
 
+    /// <summary>A flush can return during a slow export. Exports keep their order, so a last span shows that all have come.</summary>
     internal static OtlpItem[] Flush(TwoSites sites, OtlpSink sink)
     {
+        var last = Marks.StartActivity(nameof(Flush), System.Diagnostics.ActivityKind.Server)!;
+        last.Stop();
         Assert.True(sites.A.Services.GetRequiredService<TracerProvider>().ForceFlush());
-        return [.. sink.Spans.DistinctBy(span => span.Id)];
+        Assert.True(SpinWait.SpinUntil(() => sink.Spans.Any(span => span.Id == last.SpanId.ToHexString()), LastResort.Limit));
+        return [.. sink.Spans.Where(span => span.Name != nameof(Flush)).DistinctBy(span => span.Id)];
     }
 
     internal static string Names(OtlpItem[] spans) =>
