@@ -15,12 +15,13 @@ internal static class OwnPrograms
     {
         var program = process.Role switch
         {
-            ProcessRole.Silo => plan.Options.SiloProgram,
+            ProcessRole.Silo when !plan.Options.OwnSilos => plan.Options.SiloProgram,
             ProcessRole.Gateway => plan.Options.GatewayProgram,
             _ => null,
         };
         var given = process.Role == ProcessRole.Silo ? plan.Options.SiloSettings : plan.Options.GatewaySettings;
-        var isOwn = program is not null || (plan.Options.OnlyPlanned && process.Role is ProcessRole.Silo or ProcessRole.Gateway);
+        var isOwn = program is not null || (plan.Options.OnlyPlanned && process.Role is ProcessRole.Silo or ProcessRole.Gateway)
+            || (plan.Options.OwnSilos && process.Role == ProcessRole.Silo);
         if (isOwn && PrefixedSettings.AreReadBy(program))
             process = process with { Environment = PrefixedSettings.Of(process.Environment, given) };
         if (isOwn) process = process with { Environment = WithWebKeys(process.Environment, plan.Folder) };

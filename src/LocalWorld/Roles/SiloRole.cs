@@ -15,14 +15,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         foreach (var site in plan.Sites)
             for (var i = 0; i < plan.Options.Silos; i++) site.LinkUrls.Add(plan.TakeUrl("https"));
 
-        ProcessSpec[] specs =
-            [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))];
-        if (!plan.Options.OwnSilos) return Task.FromResult<IReadOnlyList<ProcessSpec>>(specs);
-        foreach (var silo in specs)
-            SettingsFiles.Write(
-                plan.Folder.SettingsOf(silo.Name),
-                PrefixedSettings.Of(OwnPrograms.WithWebKeys(silo.Environment, plan.Folder), plan.Options.SiloSettings));
-        return Task.FromResult<IReadOnlyList<ProcessSpec>>([]);
+        return Task.FromResult<IReadOnlyList<ProcessSpec>>(
+            [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))]);
     }
 
     /// <summary>Whether a program is built on the core without the package for Event Hubs, and would refuse the setting.</summary>

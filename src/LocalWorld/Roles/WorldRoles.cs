@@ -30,7 +30,10 @@ internal static class WorldRoles
     {
         var specs = new List<ProcessSpec>();
         foreach (var role in roles) specs.AddRange(await role.PlanAsync(plan, cancellationToken));
-        return [.. specs.Select(spec => OwnPrograms.Complete(spec, plan))];
+        var startedByUser = specs.Select(spec => OwnPrograms.Complete(spec, plan))
+            .ToLookup(spec => spec.Role == ProcessRole.Silo && plan.Options.OwnSilos);
+        foreach (var silo in startedByUser[true]) SettingsFiles.Write(plan.Folder.SettingsOf(silo.Name), silo.Environment);
+        return [.. startedByUser[false]];
     }
 }
 
