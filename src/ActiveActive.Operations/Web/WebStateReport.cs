@@ -28,10 +28,11 @@ internal static class WebStateReport
                 : new("session", "in one server's memory",
                     "Users lose it in each release and failover. Call builder.Services.AddActiveActiveCache().");
         if (Last(typeof(HubLifetimeManager<>)) is not { } backplane) yield break;
-        Assembly[] own = [.. WithLibraries(assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>()).Where(UsesSignalR)];
+        var own = WithLibraries(assemblies.Append(Assembly.GetEntryAssembly()).OfType<Assembly>());
         var hasBackplane = backplane.ImplementationType != typeof(DefaultHubLifetimeManager<>);
-        foreach (var hub in own.SelectMany(HubsIn))
-            yield return OfHub(hub, hasBackplane || Last(typeof(HubLifetimeManager<>).MakeGenericType(hub)) is not null, own);
+        var sendsToOthers = !hasBackplane && own.Where(assembly => RefersTo(assembly, typeof(Hub).Assembly)).Any(MaySendToOthers);
+        foreach (var hub in HubsOf(own))
+            yield return OfHub(hub, hasBackplane || Last(typeof(HubLifetimeManager<>).MakeGenericType(hub)) is not null, sendsToOthers);
 
         ServiceDescriptor? Last(Type type) => services.LastOrDefault(one => one.ServiceType == type && !one.IsKeyedService);
     }
@@ -52,9 +53,9 @@ internal static class WebStateReport
         };
     }
 
-    private static WebState OfHub(Type hub, bool hasBackplane, Assembly[] own) =>
+    private static WebState OfHub(Type hub, bool hasBackplane, bool sendsToOthers) =>
         hasBackplane ? new(hub.Name, "a hub with a backplane")
-        : !own.Any(MaySendToOthers) ? new(hub.Name, "a hub without a backplane; it needs none while it sends only to its caller")
+        : !sendsToOthers ? new(hub.Name, "a hub without a backplane; it needs none while it sends only to its caller")
         : new(hub.Name, "a hub without a backplane",
             "The application sends to groups, users or all, and through this hub that reaches only the clients of the server that sends "
             + "it. Add a backplane, unless this hub only answers its caller.");
@@ -85,8 +86,17 @@ internal static class WebStateReport
         }
     }
 
-    private static bool UsesSignalR(Assembly assembly) =>
-        assembly.GetReferencedAssemblies().Any(library => library.Name == typeof(Hub).Assembly.GetName().Name);
+    private static bool RefersTo(Assembly assembly, Assembly library) =>
+        assembly.GetReferencedAssemblies().Select(referenced => referenced.Name).Contains(library.GetName().Name);
+
+    /// <summary>A hub's assembly refers to that of its base class, and need not refer to SignalR.</summary>
+    private static IEnumerable<Type> HubsOf(List<Assembly> assemblies)
+    {
+        List<Assembly> found = [typeof(Hub).Assembly];
+        for (var next = 0; next < found.Count; next++)
+            found.AddRange([.. assemblies.Except(found).Where(assembly => RefersTo(assembly, found[next]))]);
+        return found.Skip(1).SelectMany(HubsIn);
+    }
 
     /// <summary>Whether it uses any of SignalR's ways to address a client that has not called.</summary>
     private static bool MaySendToOthers(Assembly assembly)
