@@ -17,6 +17,7 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
     private readonly CancellationToken _here;
     private readonly TaskCompletionSource? _started;
     private CancellationTokenRegistration _registration;
+    private Task? _forgetting;
     private bool _isStopped;
 
     /// <param name="relay">While it is being created.</param>
@@ -42,7 +43,7 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
         Context.Scheduler.QueueAction(() =>
         {
             if (fate == ActivationFate.Migrates && _runtime.Migrations.TryBegin(Context)) return;
-            if (fate != ActivationFate.Ends) ForgetAddressAsync().Ignore();
+            if (fate != ActivationFate.Ends) _forgetting ??= ForgetAddressAsync();
             Context.Deactivate(MakesWay, CancellationToken.None);
         });
     }
