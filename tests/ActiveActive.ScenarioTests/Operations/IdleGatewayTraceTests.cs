@@ -67,11 +67,11 @@ public sealed class IdleGatewayTraceTests
         await GetAsync($"http://127.0.0.1:{admin}", "/metrics", $"/?key={key}", "/admin/world", "/admin/doctor");
         await GetAsync($"http://127.0.0.1:{dashboard}", $"/?key={key}", "/DashboardCounters");
         await IdleAsync(sites, "IAsyncEnumerableGrainExtension");
-        Assert.Equal("", Names(Flush(sites, sink)));
+        Assert.Equal("", Names(await FlushAsync(sites, sink)));
 
         await GetAsync(gateway.Urls.Single(), "/take");
         await IdleAsync(sites, "IAsyncEnumerableGrainExtension");
-        var spans = Flush(sites, sink);
+        var spans = await FlushAsync(sites, sink);
         Assert.True(spans.DistinctBy(span => span.Trace).Count() == 1, Names(spans));
         Assert.Equal(4, Ancestry(spans, "strong change").Count);
         await gateway.StopAsync();

@@ -23,27 +23,27 @@ public sealed class IdleTraceTests
 
         await GetAsync(pages, "/healthz", "/readyz", "/metrics", "/dashboard/", "/dashboard/DashboardCounters");
         await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
-        Assert.Equal("", Names(Flush(sites, sink)));
+        Assert.Equal("", Names(await FlushAsync(sites, sink)));
 
         // Site a owns the seats. A call that nothing else traces starts a trace.
         await sites.B.Grains.GetGrain<ISeats>("hall").Take(1, OperationId.Parse("1"));
         await sites.B.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("2"));
         await sites.SettledAsync();
         await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
-        var spans = Flush(sites, sink);
+        var spans = await FlushAsync(sites, sink);
         Assert.True(spans.DistinctBy(span => span.Trace).Count() == 2, Names(spans));
         Assert.Equal(["strong change", "ISeats/Take", "ISeats/Take"], Ancestry(spans, "strong change"));
         Assert.Equal(["replicated change", "IVotes/Cast", "IVotes/Cast"], Ancestry(spans, "replicated change"));
 
         // What those calls started in the background does not go on in their traces.
         await IdleAsync(sites, "IMembershipService", "IGrainTimerInvoker");
-        Assert.Equal(Names(spans), Names(Flush(sites, sink)));
+        Assert.Equal(Names(spans), Names(await FlushAsync(sites, sink)));
 
         // A tick has no span, but the application's call from it has.
         await sites.A.Grains.GetGrain<ITracedTimerGrain>("x").Start();
-        await Until.TrueAsync(
-            "the call from the timer", () => Flush(sites, sink).Count(span => span.Name == "ITracedTimerGrain/Tick") == 2);
-        spans = Flush(sites, sink);
+        await Until.AnswerAsync(
+            "the call from the timer", () => FlushAsync(sites, sink), all => all.Count(one => one.Name == "ITracedTimerGrain/Tick") == 2);
+        spans = await FlushAsync(sites, sink);
         Assert.Single(spans, span => span is { Name: "ITracedTimerGrain/Tick", Parent: "" });
         Assert.DoesNotContain(spans, span => span.Name.StartsWith("IGrainTimerInvoker", StringComparison.Ordinal));
     }
@@ -84,13 +84,13 @@ public sealed class IdleTraceTests
     }
 
     /// <summary>A flush can return during a slow export. Exports keep their order, so a last span shows that all have come.</summary>
-    internal static OtlpItem[] Flush(TwoSites sites, OtlpSink sink)
+    internal static async Task<OtlpItem[]> FlushAsync(TwoSites sites, OtlpSink sink)
     {
-        var last = Marks.StartActivity(nameof(Flush), System.Diagnostics.ActivityKind.Server)!;
+        var last = Marks.StartActivity(nameof(FlushAsync), System.Diagnostics.ActivityKind.Server)!;
         last.Stop();
         Assert.True(sites.A.Services.GetRequiredService<TracerProvider>().ForceFlush());
-        Assert.True(SpinWait.SpinUntil(() => sink.Spans.Any(span => span.Id == last.SpanId.ToHexString()), LastResort.Limit));
-        return [.. sink.Spans.Where(span => span.Name != nameof(Flush)).DistinctBy(span => span.Id)];
+        await Until.TrueAsync("the last span is exported", () => sink.Spans.Any(span => span.Id == last.SpanId.ToHexString()));
+        return [.. sink.Spans.Where(span => span.Name != nameof(FlushAsync)).DistinctBy(span => span.Id)];
     }
 
     internal static string Names(OtlpItem[] spans) =>
