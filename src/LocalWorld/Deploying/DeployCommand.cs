@@ -138,12 +138,14 @@ internal sealed class DeployCommand
 
         programs.AddOurs();
         var name = folder.Earlier?.Name ?? DeploymentPlan.NameOf(silo, Path.GetFileName(folder.Root));
-        var deployment = new DeploymentPlan(name, choices, facts, silo, front, programs.Tag());
+        var deployment = new DeploymentPlan(name, choices, facts, silo, front, Tag: "");
 
         foreach (var warning in warnings) await output.WriteLineAsync(warning);
         Refuse(deployment.Problems(folder.Earlier, programs.SiloHas).Concat(warnings is [] || parsed.GetValue(_despiteWarnings) ? []
             : ["by the warnings above, the sites could give different answers. Follow them, or pass --despite-warnings."]));
 
+        await programs.PrecompileAsync(Path.GetFullPath(choices.Project, folder.Root), choices.Target, output, stop);
+        deployment = deployment with { Tag = programs.Tag() };
         var offered = await folder.WriteAsync(deployment, DeploymentFiles.Of(deployment), () => MakeSecretsAsync(folder, deployment, stop));
         programs.CopyTo(folder.PathOf($"{DeploymentFiles.Hidden}/programs"));
         foreach (var line in Summary(deployment, shown)) await output.WriteLineAsync(line);

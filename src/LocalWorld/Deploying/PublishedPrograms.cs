@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -37,6 +38,23 @@ internal sealed class PublishedPrograms : IDisposable
     {
         foreach (var name in (string[])["Gateway", "Operator"])
             Copy(Path.GetDirectoryName(HostProgramFile.Find(name, null, "a new installation of the tool"))!, Path.Combine(_folder, name));
+    }
+
+    /// <summary>Precompiles the application's programs. They run without that too, so a failure is only told.</summary>
+    public async Task PrecompileAsync(string project, DeploymentTarget target, TextWriter output, CancellationToken stop)
+    {
+        try
+        {
+            // Three hosts build their own images, and the other targets run those of this machine.
+            var architecture = target == DeploymentTarget.ThreeHosts ? Architecture.X64 : RuntimeInformation.OSArchitecture;
+            var compiler = await Precompiler.FetchAsync(project, architecture, stop);
+            foreach (var program in new[] { Silo, Front }.Select(name => Path.Combine(_folder, name)).Where(Directory.Exists))
+                await compiler.CompileAsync(program, output, stop);
+        }
+        catch (WorldException error)
+        {
+            await output.WriteLineAsync($"the programs are not precompiled, so each start takes longer: {error.Message}");
+        }
     }
 
     public bool SiloHas(string package) => File.Exists(Path.Combine(_folder, Silo, $"{package}.dll"));
