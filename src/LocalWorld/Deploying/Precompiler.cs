@@ -52,15 +52,17 @@ internal sealed partial class Precompiler
                 $"getting the package {package}",
                 [
                     DotnetHost.Path, "msbuild", $"{folder}/compiler.csproj", "-restore", "-target:CollectPackageDownloads", "-nologo",
-                    $"-p:Compiler={package}", $"-p:CompilerVersion={Environment.Version}", "-getProperty:NuGetPackageRoot",
+                    $"-p:Compiler={package}", $"-p:CompilerVersion={Environment.Version}", "-getProperty:NuGetPackageFolders",
                     $"-p:RestoreRootConfigDirectory=\"{Path.GetDirectoryName(project)}\"", "-p:ImportDirectoryBuildProps=false",
                     "-p:ImportDirectoryBuildTargets=false", "-p:ImportDirectoryPackagesProps=false",
                 ],
                 stop);
             var cache = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.Create);
-            var compiler = Path.Combine(packages.Trim(), package, $"{Environment.Version}", "tools", "crossgen2");
-            return File.Exists(compiler) ? new(compiler, architecture, Path.Combine(cache, "activeactive", "precompiled"))
-                : throw new WorldException($"the package {package} lacks '{compiler}'.");
+            var compiler = packages.Split(';', StringSplitOptions.TrimEntries)
+                .Select(root => Path.Combine(root, package, $"{Environment.Version}", "tools", "crossgen2")).FirstOrDefault(File.Exists);
+            return new(
+                compiler ?? throw new WorldException($"the package {package} has no program crossgen2."), architecture,
+                Path.Combine(cache, "activeactive", "precompiled"));
         }
         finally
         {
@@ -82,7 +84,7 @@ internal sealed partial class Precompiler
         }
     }
 
-    /// <summary>Replaces the assemblies of a program. Images are kept for later runs, so a release compiles only what has changed.</summary>
+    /// <summary>Replaces the assemblies of a program. Images are kept, so a later release compiles only what has changed.</summary>
     public async Task CompileAsync(string folder, TextWriter output, CancellationToken stop)
     {
         var kept = Directory.CreateDirectory(_images);
