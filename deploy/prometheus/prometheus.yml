@@ -2,7 +2,7 @@ global:
   scrape_interval: 5s
   evaluation_interval: 5s
 
-rule_files: [alerts/replication.yml, alerts/ownership.yml, alerts/paths.yml]
+rule_files: [alerts/replication.yml, alerts/ownership.yml, alerts/paths.yml, alerts/outlook.yml]
 
 alerting:
   alertmanagers:

@@ -27,7 +27,29 @@ internal sealed record ProcessCheckup(
     /// <summary>What a silo has counted since its start; null from anything else, and from an earlier release.</summary>
     [Id(3), JsonIgnore]
     public CallsBetween[]? Calls { get; init; }
+
+    /// <summary>The first to end of the certificates that it knows; null if it knows none.</summary>
+    [Id(4), JsonIgnore]
+    public CertificateEnd? FirstCertificate { get; init; }
+
+    /// <summary>Only in the entry of the whole site, and not from an earlier release.</summary>
+    [Id(5), JsonIgnore]
+    public SiteFacts? Site { get; init; }
 }
+
+/// <summary>When a certificate ends.</summary>
+/// <param name="Of">Whose it is, and what for.</param>
+/// <param name="At">When.</param>
+[GenerateSerializer, Immutable, Alias("aa.CertificateEnd")]
+internal sealed record CertificateEnd([property: Id(0)] string Of, [property: Id(1)] DateTimeOffset At);
+
+/// <summary>What the doctor needs of a site besides its concerns.</summary>
+/// <param name="GrainTypes">Those that any of its silos can run.</param>
+/// <param name="KnowsBackups">Whether the arbiter, where backups are recorded, has answered.</param>
+/// <param name="LastBackup">When the newest good backup of any site began; null if there is none.</param>
+[GenerateSerializer, Immutable, Alias("aa.SiteFacts")]
+internal sealed record SiteFacts(
+    [property: Id(0)] string[] GrainTypes, [property: Id(1)] bool KnowsBackups, [property: Id(2)] DateTimeOffset? LastBackup);
 
 /// <summary>How often the grains of one type have called the shared grains of another, and how often that left the site.</summary>
 [GenerateSerializer, Immutable, Alias("aa.CallsBetween")]

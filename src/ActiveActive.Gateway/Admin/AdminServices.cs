@@ -60,5 +60,6 @@ internal static class AdminServices
         services.AddHostedService<DrillWatch>().AddHostedService(s => s.GetRequiredService<DrillDesk>());
         Checkup.AddTo(services);
         services.AddSingleton<IConcernSource, IssuerConcerns>().AddSingleton<SiteCheckups>().AddSingleton<DoctorReader>();
+        services.AddSingleton<ApplicationCheckups>().AddHostedService<DoctorMetrics>();
     }
 }

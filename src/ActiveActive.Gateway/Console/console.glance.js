@@ -71,7 +71,20 @@ function lossCard() {
     return h('li', null, h('strong', null, siteTitle(site)), pill(writes, tone), muted(notes.join('; ')));
   };
   return [heading('loss', 'What would be lost if a site died now'), h('ul', { class: 'list' }, siteIds().map(row), cityRow()),
-    !state.replication && notKnown('replication')];
+    !state.replication && notKnown('replication'), outlook()];
+}
+
+const VERDICTS = { safe: ['the rest goes on', 'up'], unsafe: ['not safe', 'warn'], unknown: ['not known', 'warn'] };
+
+// The doctor's word on the loss of each site, and on what runs out with time.
+function outlook() {
+  if (!state.doctor) return false;
+  const { sites = [], firstCertificate: first, backup } = state.doctor, day = at => new Date(at).toLocaleDateString();
+  const row = ({ site, loss, reasons }) => h('li', null,
+    h('strong', null, `Without ${siteName(site)}`), pill(...VERDICTS[loss]), muted(reasons[0] ?? ''));
+  const last = !backup?.isKnown ? 'not known' : backup.last ? `${duration(new Date(state.doctor.at) - new Date(backup.last))} ago` : 'none';
+  return [h('ul', { class: 'list' }, sites.map(row)),
+    note(`Last good backup: ${last}.`, first && ` The first certificate ends on ${day(first.at)}: that of ${first.of}.`)];
 }
 
 // With a far site: the strong writes that only the city has. Its replicated ones are in the rows of its sites.
@@ -95,5 +108,6 @@ function summary() {
   if (odd.length > 0) return pill(odd.map(([site, word]) => `${siteTitle(site)}: ${word}`).join(', '), tone);
   if (state.doctor?.findings.length > 0) return pill('Something is wrong', 'warn');
   if (underWay().length > 0) return pill('Something is under way', 'warn');
-  return pill('All sites serve', state.doctor && siteIds().every(site => lossOf(site).tone === 'up') ? 'up' : 'plain');
+  const isSafe = state.doctor && (state.doctor.sites ?? []).every(site => site.loss === 'safe');
+  return pill('All sites serve', isSafe && siteIds().every(site => lossOf(site).tone === 'up') ? 'up' : 'plain');
 }

@@ -47,6 +47,9 @@ internal sealed partial class Checkup : BackgroundService
         _listener.Start();
     }
 
+    /// <summary>The first of its certificates to end, as of the last reading; null if it has none.</summary>
+    public CertificateEnd? FirstCertificate { get; private set; }
+
     private TimeSpan Now => _time.GetElapsedTime(_origin);
 
     /// <summary>Registers it, once.</summary>
@@ -115,6 +118,9 @@ internal sealed partial class Checkup : BackgroundService
                 LogFailed(error); // the other instruments have been read
             }
 
+            FirstCertificate = _read.Where(r => r.Watch is LevelWatch { IsDate: true })
+                .Select(r => new CertificateEnd(r.Subject is "" ? "site link" : r.Subject, _time.GetUtcNow().AddDays(r.Value)))
+                .MinBy(certificate => certificate.At);
             var totals = _read.Where(r => r.Watch is EventWatch).GroupBy(r => ((EventWatch)r.Watch, r.Subject), r => r.Value)
                 .ToDictionary(same => same.Key, same => same.Sum());
             // What was counted before the first reading has no known time.

@@ -6,8 +6,10 @@ namespace ActiveActive.Operations;
 /// <remarks>What the sites' reports show already, such as parked events and groups without an owner, is not repeated here.</remarks>
 internal static class Watches
 {
+    /// <summary>Certificates are renewed 30 days before they end.</summary>
+    public const double CertificateDays = 21;
+
     private const double NearlyFull = 0.8;
-    private const double CertificateDays = 21;
     private const double Hour = 3_600_000;
 
     /// <summary>Longer than a start, a reconnect or a handover takes.</summary>

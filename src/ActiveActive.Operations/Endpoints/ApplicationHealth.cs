@@ -28,6 +28,9 @@ internal sealed class ApplicationHealth(HealthCheckService? checks, TimeProvider
     /// <summary>Asks to serve it anyway.</summary>
     public const string Report = "report";
 
+    /// <summary>Asks for the answer alone. The application never sees the request.</summary>
+    public const string Probe = "probe";
+
     /// <summary>Answers that the application has not seen the request.</summary>
     public const string Declined = "declined";
 
@@ -57,6 +60,7 @@ internal sealed class ApplicationHealth(HealthCheckService? checks, TimeProvider
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(application => context =>
     {
         var isAsked = context.Request.Headers.Remove(Header, out var question);
+        if (question == Probe) return AnswerProbeAsync(context);
         // SignalR ends its connections only as the stop begins, and a silo listens until it has handed over. A client that came back
         // meanwhile would hold up the stop until its limit.
         if (hostStopping.IsCancellationRequested && (question == Decline || MayOpenConnection(context))) return DeclineAsync(context);
@@ -76,6 +80,9 @@ internal sealed class ApplicationHealth(HealthCheckService? checks, TimeProvider
         context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
         return Task.CompletedTask;
     }
+
+    private Task AnswerProbeAsync(HttpContext context) => hostStopping.IsCancellationRequested ? DeclineAsync(context)
+        : checks is null ? Task.CompletedTask : AnswerAsync(context, mayDecline: true, _ => Task.CompletedTask);
 
     private async Task AnswerAsync(HttpContext context, bool mayDecline, RequestDelegate application)
     {

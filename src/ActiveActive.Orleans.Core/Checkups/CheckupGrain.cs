@@ -1,6 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using Orleans.Concurrency;
+using Orleans.Metadata;
 using Orleans.Runtime.Services;
 using Orleans.Services;
 
@@ -17,7 +18,7 @@ internal sealed class CheckupGrain(IServiceProvider services) : Grain, ICheckupG
 /// <summary>Asks the site's silos and its membership table.</summary>
 internal sealed class SiteCheckup(
     IClusterMembershipService members, IClusterManifestProvider manifests, IMembershipTable table, CheckupServiceClient silos,
-    TimeProvider time)
+    ArbiterCheckup arbiter, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
@@ -28,7 +29,7 @@ internal sealed class SiteCheckup(
         silo.Services.AddSingleton<SiteCheckup>().AddSingleton<CheckupServiceClient>().AddSingleton<IRefusalLog, RefusalLog>()
             .AddSingleton<IConcernSource, HubConcerns>().AddSingleton<IConcernSource, StoreConcerns>()
             .AddSingleton<IConcernSource, SharingConcerns>().AddSingleton<IConcernSource, ExportConcerns>()
-            .AddSingleton<IConcernSource, HomeSiteConcerns>();
+            .AddSingleton<IConcernSource, HomeSiteConcerns>().AddSingleton<ArbiterCheckup>();
         EtcdConcerns.AddTo(silo.Services);
         silo.AddGrainService<CheckupService>();
     }
@@ -36,8 +37,11 @@ internal sealed class SiteCheckup(
     public async Task<ProcessCheckup[]> ReadAsync()
     {
         var lost = LostAsync();
-        var active = members.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
-        return [.. await Task.WhenAll(active.Select(AskAsync)), .. await lost];
+        var active = members.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).ToArray();
+        var known = active.Select(member => manifests.Current.Silos.GetValueOrDefault(member.SiloAddress)).OfType<GrainManifest>();
+        var types = known.Append(manifests.LocalGrainManifest).SelectMany(manifest => manifest.Grains.Keys).Distinct();
+        var ofSite = arbiter.ReadAsync([.. types.Select(type => $"{type}")], Patience);
+        return [.. await Task.WhenAll(active.Select(AskAsync)), .. await lost, await ofSite];
     }
 
     private static ProcessCheckup About(string name, string kind, string what, string remedy, bool isCurrent = true) =>
@@ -91,8 +95,10 @@ internal sealed class CheckupService(
     GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ILocalSiloDetails local, Checkup checkup, TimeProvider time,
     CallCrossings? crossings = null) : GrainService(id, silo, loggers), ICheckupService
 {
-    public Task<ProcessCheckup> Read() =>
-        Task.FromResult(new ProcessCheckup(local.Name, time.GetUtcNow(), checkup.Read()) { Calls = crossings?.Read() ?? [] });
+    public Task<ProcessCheckup> Read() => Task.FromResult(new ProcessCheckup(local.Name, time.GetUtcNow(), checkup.Read())
+    {
+        Calls = crossings?.Read() ?? [], FirstCertificate = checkup.FirstCertificate,
+    });
 }
 
 /// <summary>Reaches the <see cref="CheckupService"/> of a silo.</summary>

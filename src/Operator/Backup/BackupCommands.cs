@@ -38,7 +38,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         var incomplete = new Option<bool>("--allow-incomplete")
         { Description = "do not wait until a store that may have lost replicated state is refilled" };
         var command = new Command(
-            "backup", "Back up a site's grain state to a file while its silos keep running. Nothing is written to the store.")
+            "backup", "Back up a site's grain state to a file while its silos run, and check the file. Nothing is written to the store.")
         { to, force, incomplete, _site, _withoutStrong, Check() };
         command.SetAction(async (parsed, stop) =>
         {
@@ -53,6 +53,10 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             var (header, summary, damaged) = await TellingAsync(
                 screen, () => backup.Progress,
                 BackupFile.WriteAsync(file, parsed.GetValue(force), stream => backup.SaveAsync(stream, stop))).ConfigureAwait(false);
+            var checking = BackupFile.ReadAsync(file, (_, _, _) => Task.FromResult(true), stop);
+            await TellingAsync(screen, () => "reading the file back", checking).ConfigureAwait(false);
+            if (arbiter is not null && damaged.Count == 0 && !GapsOf(header, summary).Any())
+                await RecordAsync(screen, arbiter, header, stop).ConfigureAwait(false);
             Show(screen, file, header, summary, damaged, TimeProvider.System.GetElapsedTime(began));
             return damaged.Count == 0 ? ClientProgram.Ok : ClientProgram.Failed;
         });
@@ -129,6 +133,19 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             }, stop).ConfigureAwait(false);
         });
         return command;
+    }
+
+    /// <summary>The backup is good without this, which only the doctor reads.</summary>
+    private static async Task RecordAsync(Screen screen, IArbiter arbiter, BackupHeader header, CancellationToken stop)
+    {
+        try
+        {
+            await new DataNotes(arbiter).RecordBackupAsync(header.Site, header.BeganAt, stop).ConfigureAwait(false);
+        }
+        catch (ActiveActiveException error)
+        {
+            screen.Line($"'doctor' will not know of this backup: {error.Message}");
+        }
     }
 
     /// <returns>Null if the groups stay as they are.</returns>

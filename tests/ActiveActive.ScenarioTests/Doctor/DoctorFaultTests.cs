@@ -1,5 +1,7 @@
+using System.Text.RegularExpressions;
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
+using ActiveActive.Gateway.Admin.Doctor;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
@@ -23,6 +25,22 @@ public sealed class DoctorFaultTests
 
         await Until.HoldsAsync("all to be well", async () =>
             (await world.AskAsync()).Findings.FirstOrDefault(finding => !finding.Kinds.All(OfOtherTests.Contains))?.What);
+    }
+
+    /// <summary>O12: the only gateway is site a's.</summary>
+    [Fact]
+    public async Task Outlook_OfSitesThatWork_IsToldAndExported()
+    {
+        await using var world = await Examined.StartAsync();
+        var began = DateTimeOffset.FromUnixTimeSeconds(1_700_000_000);
+        await new DataNotes(world.Sites.A.Memory.Arbiter).RecordBackupAsync("b", began, TestContext.Current.CancellationToken);
+
+        await Until.AnswerAsync("the verdicts, and the backup", world.AskAsync, found =>
+            found is { Sites: [{ Loss: LossSafety.Unsafe }, { Loss: LossSafety.Safe }], Backup.Last: { } last } && last == began);
+        await Until.AnswerAsync(
+            "their metrics", () => world.Gateway.Admin.GetStringAsync("/metrics", TestContext.Current.CancellationToken),
+            text => Regex.IsMatch(text, "activeactive_doctor_loss_safe.*activeactive_site=\"a\".*} 0")
+                && Regex.IsMatch(text, "activeactive_doctor_backup_time_seconds.* 1700000000"));
     }
 
     /// <summary>F15: the site link works, so the other site answers every question about its progress, with no progress.</summary>

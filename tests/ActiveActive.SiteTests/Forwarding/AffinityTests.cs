@@ -46,6 +46,22 @@ public sealed class AffinityTests(ShopGateway shop)
         Assert.Equal($"a2 {connection.ConnectionId} 1", await connection.InvokeAsync<string>(nameof(Chat.Where), Stop));
     }
 
+    /// <summary>O12.</summary>
+    [Fact]
+    public async Task Doctor_WhenTheOtherSitesServerStops_SaysSoWithoutARequestToTheApplication()
+    {
+        await using var a1 = await HubServer("a1").StartAsync();
+        await using var b1 = await HubServer("b1").StartAsync();
+        await using var gateway = await ApplicationStub.GatewayAsync(
+            shop, $"Gateway:Application:a={a1.Url}", $"Gateway:Application:b={b1.Url}");
+
+        b1.BeginToStop();
+
+        await Until.AnswerAsync("the doctor to name only site b", () => gateway.Admin.GetStringAsync("/admin/doctor", Stop), text =>
+            text.Contains("serves in site b", StringComparison.Ordinal) && !text.Contains("serves in site a", StringComparison.Ordinal));
+        Assert.Empty(a1.Seen);
+    }
+
     [Fact]
     public async Task Caller_WhomTheApplicationHasGivenACookie_KeepsItsServerWithinThePolicy()
     {

@@ -27,6 +27,9 @@ internal sealed class StubAdmin : IAsyncDisposable
     /// <summary>The same for its notes.</summary>
     public string Notes { get; set; } = "[]";
 
+    /// <summary>Further members of the doctor's answer, each with its comma.</summary>
+    public string Outlook { get; set; } = "";
+
     /// <summary>The listing of drills, as JSON.</summary>
     public string Drills { get; set; } = "{}";
 
@@ -90,7 +93,8 @@ internal sealed class StubAdmin : IAsyncDisposable
                         calls = 12 } } } } } },
         });
         app.MapGet("/admin/doctor", () => Results.Text(
-            $$"""{"at":"2026-12-21T00:00:30Z","summary":"all is well","findings":{{stub.Findings}},"notes":{{stub.Notes}}}""",
+            $$"""{"at":"2026-12-21T00:00:30Z","summary":"all is well",{{stub.Outlook}}"findings":{{stub.Findings}},"""
+            + $$""" "notes":{{stub.Notes}}}""",
             "application/json"));
         app.MapGet("/admin/drills", () => Results.Text(stub.Drills, "application/json"));
         app.MapGet("/admin/faults", () => stub._faults);

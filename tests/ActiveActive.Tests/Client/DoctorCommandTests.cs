@@ -35,6 +35,29 @@ public sealed class DoctorCommandTests : ClientTests
             (await OkAsync("doctor", "--world", Folder)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.TrimEnd()));
     }
 
+    [Theory]
+    [InlineData("safe", "", 0)]
+    [InlineData("unknown", "\"b is silent\"", 1)]
+    public async Task LossOfASite_IsToldAndDecidesTheExitCode(string loss, string reasons, int expected)
+    {
+        await using var admin = await StubAdmin.StartAsync();
+        Publish(admin);
+        admin.Outlook = $$"""
+            "sites":[{"site":"a","loss":"{{loss}}","reasons":[{{reasons}}]}],"firstCertificate":{"of":"a-1","at":"2027-06-01T00:00:00Z"},
+            "backup":{"isKnown":true,"last":"2026-12-20T21:00:30Z"},
+            """;
+
+        var (code, text, _) = await RunAsync("doctor", "--world", Folder);
+
+        Assert.Equal(expected, code);
+        Assert.Equal(
+            [
+                $"losing site a now: {loss}{(expected == 0 ? "" : ", since b is silent")}",
+                "first certificate to end: that of a-1, at 2027-06-01 00:00:00Z", "last good backup: 3 h ago",
+            ],
+            text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1).Select(l => l.TrimEnd()));
+    }
+
     [Fact]
     public async Task AllIsWell_IsSaidInALine()
     {

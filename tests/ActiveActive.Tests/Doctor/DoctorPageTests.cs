@@ -32,8 +32,10 @@ public sealed partial class DoctorPageTests
     public void Faults_OfTheGuarantees_EachHaveAFinding() => Assert.Empty(
         Enumerable.Range(1, 34).Select(n => $"F{n}").Union(All(Fault(), Read("docs/guarantees.md"))).Except(All(Fault(), Rows())));
 
+    /// <summary>The doctor always tells the age of the last backup, and leaves it to the operator which age is wrong.</summary>
     [Fact]
-    public void Alerts_EachHaveAFinding() => Assert.Empty(All(Alert(), Read("docs/reference/alerts.md")).Except(All(Word(), Rows())));
+    public void Alerts_EachHaveAFinding() =>
+        Assert.Equal(["BackupOld"], All(Alert(), Read("docs/reference/alerts.md")).Except(All(Word(), Rows())));
 
     [Fact]
     public void Limits_OfTheConfiguration_EachHaveAFindingOrAReasonWhyNot() =>

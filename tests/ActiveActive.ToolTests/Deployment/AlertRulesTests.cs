@@ -17,6 +17,7 @@ public sealed partial class AlertRulesTests
     [InlineData("replication.test.yml")]
     [InlineData("ownership.test.yml")]
     [InlineData("paths.test.yml")]
+    [InlineData("outlook.test.yml")]
     public Task Rules_OnRecordedSeries_FireWhenTheyShould(string tests) =>
         PromtoolAsync(Path.Combine(Folder, "alerts"), "test", "rules", tests);
 

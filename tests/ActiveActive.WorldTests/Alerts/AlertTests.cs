@@ -37,8 +37,9 @@ public sealed class AlertTests
         { Findings = ["SiteUnreached"] },
         new("a store does not flush", WeakenStoreAsync, "ReplicationStoreNotPowerSafe")
         { Findings = ["NotPowerSafe", "StoreMisconfigured"] },
-        new("the arbiter is silent", LoseArbiterAsync, "OwnershipArbiterAway", "OwnershipGroupsUnowned", "OwnershipWritesRefused")
-        { Findings = ["ArbiterAway", "Failsafe", "ArbiterUnanswered", "CallsFail"] },
+        new("the arbiter is silent", LoseArbiterAsync, "OwnershipArbiterAway", "OwnershipGroupsUnowned", "OwnershipWritesRefused",
+            "SiteLossUnsafe", "BackupOld")
+        { Findings = ["ArbiterMemberAway", "ArbiterAway", "Failsafe", "ArbiterUnanswered", "CallsFail"] },
         new("the hub is silent for long", KeepWritingAsync, "HubNotWritten")
         { Findings = ["HubNotWritten"] },
         new("the hub is back", HealHubAsync, "ReplicationLagHigh"),
@@ -51,7 +52,8 @@ public sealed class AlertTests
         { Findings = ["StateDamaged", "HubBlocked"] },
         new("a site is lost", LoseSiteAsync, "TrafficSiteDown", "HubNotRead", "ReplicationLossAtStake")
         { Findings = ["SiteDown", "HubNotRead"] },
-        new("a silo is killed", (world, _) => world.Access.BreakAsync(FaultKinds.Kill, "a-1")) { Findings = ["SiloLost"] },
+        new("a silo is killed", (world, _) => world.Access.BreakAsync(FaultKinds.Kill, "a-1"), "MonitoringTargetDown")
+        { Findings = ["SiloLost"] },
     ];
 
     /// <summary>Alerts that cannot be triggered here, and why. Their rules are tested on recorded series.</summary>
@@ -65,6 +67,8 @@ public sealed class AlertTests
         ["SiteLinkNearlyFull"] = "loopback is never too narrow, and a link that is cut is given up before its queue is full",
         ["SiteLinkCertificateEnds"] = "a new world has new certificates, and they are good for a year",
         ["CertificateEnds"] = "a local world is all on loopback, and has no section Tls",
+        ["FirstCertificateEnds"] = "as above",
+        ["MonitoringBlind"] = "the test needs a gateway, to ask the doctor",
         ["OwnershipLeaseNearlyOver"] = "needs pauses that end in the last second of a lease, which no busy machine can promise",
         ["OwnershipMachineFailed"] = "needs a bug",
         ["TransactionsUnfinished"] = "needs a state that loses its owner for good just after a commit, while its coordinator keeps one",

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -13,6 +14,7 @@ internal sealed class DataNotes(IArbiter arbiter) : IDataNotes
     public const string Root = "notes/";
 
     private const string Kinds = Root + "kinds/";
+    private const string Backups = Root + "backups/";
     private const int Attempts = 20;
 
     /// <summary>A name may have any length and any character, so the key has its digest, and the value has the name.</summary>
@@ -28,6 +30,15 @@ internal sealed class DataNotes(IArbiter arbiter) : IDataNotes
     public Task<Dictionary<string, string>> ExchangeSharingAsync(
         SiteId site, IReadOnlyDictionary<string, string> notes, CancellationToken cancellationToken) =>
         ExchangeAsync($"{Root}sharing/{site}/", notes, replaces: true, cancellationToken);
+
+    /// <summary>Records that a backup of a site is whole.</summary>
+    public Task RecordBackupAsync(string site, DateTimeOffset beganAt, CancellationToken cancellationToken) =>
+        ExchangeAsync(Backups, new Dictionary<string, string> { [site] = $"{beganAt:O}" }, replaces: true, cancellationToken);
+
+    /// <summary>When the newest of those began; null if there is none.</summary>
+    public async Task<DateTimeOffset?> ReadLastBackupAsync(CancellationToken cancellationToken) =>
+        Read((await arbiter.ListAsync(Backups, cancellationToken).ConfigureAwait(false)).RequireEntries()).Values
+            .Max(text => DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var at) ? at : (DateTimeOffset?)null);
 
     public async Task<IReadOnlySet<SiteId>> ReadRemovedAsync(CancellationToken cancellationToken) => ListedSites.RemovedIn(
         (await arbiter.ListAsync(OwnershipKeys.Removals, cancellationToken).ConfigureAwait(false)).RequireEntries());

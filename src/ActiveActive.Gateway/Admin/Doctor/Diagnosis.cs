@@ -76,10 +76,11 @@ internal static class Diagnosis
         _ => false,
     };
 
-    private static IEnumerable<Symptom> Look(Examination found) =>
+    /// <summary>All symptoms, in no order.</summary>
+    public static IEnumerable<Symptom> Look(Examination found) =>
     [
         .. Drilled(found), .. Injected(found), .. Sites(found), .. Lost(found), .. Gateways(found), .. Processes(found),
-        .. StateSymptoms.Of(found), .. ProcessSymptoms.Of(found), .. Unknown(found),
+        .. StateSymptoms.Of(found), .. ProcessSymptoms.Of(found), .. StandbySymptoms.Of(found), .. Unknown(found),
     ];
 
     private static IEnumerable<Symptom> Drilled(Examination found)

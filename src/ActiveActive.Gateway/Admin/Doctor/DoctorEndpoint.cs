@@ -23,7 +23,44 @@ internal static class DoctorEndpoint
 /// <param name="Summary">All of it in a sentence.</param>
 /// <param name="Findings">What is wrong, causes first; nothing when all is well.</param>
 /// <param name="Notes">What is over, or needs no action; <c>since</c> is when it last happened.</param>
-internal sealed record DoctorDocument(DateTimeOffset At, string Summary, IReadOnlyList<Finding> Findings, IReadOnlyList<Finding> Notes);
+internal sealed record DoctorDocument(DateTimeOffset At, string Summary, IReadOnlyList<Finding> Findings, IReadOnlyList<Finding> Notes)
+{
+    /// <summary>Whether each site could be lost now.</summary>
+    public IReadOnlyList<LossVerdict> Sites { get; init; } = [];
+
+    /// <summary>Null if no certificate is in sight.</summary>
+    public CertificateEnd? FirstCertificate { get; init; }
+
+    public BackupStanding? Backup { get; init; }
+
+    /// <summary>The answer to an examination. Pure.</summary>
+    public static DoctorDocument Of(Examination found)
+    {
+        var (findings, sites) = (Diagnosis.Of(found), LossVerdict.Of(found));
+        var summary = findings.Count > 0 ? findings[0].What : sites.FirstOrDefault(site => site.Loss != LossSafety.Safe) switch
+        {
+            { Loss: LossSafety.Unsafe } site => $"site {site.Site} must not be lost now: {site.Reasons[0]}",
+            { } site => $"it is unknown whether site {site.Site} could be lost now: {site.Reasons[0]}",
+            null => Well(found),
+        };
+        return new(found.At, summary, findings, Diagnosis.Notes(found))
+        {
+            Sites = sites, FirstCertificate = found.FirstCertificate(), Backup = found.Backup(),
+        };
+    }
+
+    private static string Well(Examination found)
+    {
+        string[] losses = [.. found.Views().Select(v => v.Site).Distinct().Select(found.LossWith).Where(l => l.Length > 0)];
+        return losses.Length > 0 ? $"all is well; {string.Join("; ", losses)}"
+            : found.IsLossKnown ? "all is well; no site has anything that the others lack" : "all is well";
+    }
+}
+
+/// <summary>The last good backup.</summary>
+/// <param name="IsKnown">False if the arbiter, where backups are recorded, could not be asked.</param>
+/// <param name="Last">When it began; null if there is none.</param>
+internal sealed record BackupStanding(bool IsKnown, DateTimeOffset? Last);
 
 /// <summary>Serializer contract: camel case.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
@@ -33,7 +70,7 @@ internal sealed partial class DoctorJson : JsonSerializerContext;
 /// <summary>Queries every source and reports what is wrong. All viewers share the result.</summary>
 internal sealed class DoctorReader(
     TrafficReader traffic, WorldReader world, ReplicationSites replication, OwnershipSites ownership, DrillBoard drills,
-    SiteCheckups checkups, GatewayReporter reporter, TimeProvider time, ControlClient? control = null)
+    SiteCheckups checkups, ApplicationCheckups servers, GatewayReporter reporter, TimeProvider time, ControlClient? control = null)
 {
     private readonly SharedAnswer<DoctorDocument> _answer = new(time);
 
@@ -46,7 +83,7 @@ internal sealed class DoctorReader(
         var (seen, replicated, owned) = (
             world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None),
             ownership.ReadAsync(CancellationToken.None));
-        var (drill, checkedUp) = (DrillAsync(), checkups.ReadAsync(CancellationToken.None));
+        var (drill, checkedUp, probed) = (DrillAsync(), checkups.ReadAsync(CancellationToken.None), servers.ReadAsync());
         var found = new Examination(time.GetUtcNow())
         {
             Traffic = traffic.Read(), World = await TryAsync("what runs", seen),
@@ -54,10 +91,9 @@ internal sealed class DoctorReader(
             Ownership = await TryAsync("who owns strong state", owned), Unanswered = unanswered,
             Faults = await AskWorldAsync(control?.GetFaultsAsync(CancellationToken.None)),
             Ended = await AskWorldAsync(control?.GetEndedAsync(CancellationToken.None)), Drill = await drill,
-            Checkups = await checkedUp, Own = reporter.Report(),
+            Checkups = await checkedUp, Servers = await probed, Own = reporter.Report(),
         };
-        var findings = Diagnosis.Of(found);
-        return new DoctorDocument(found.At, findings.Count == 0 ? Well(found) : findings[0].What, findings, Diagnosis.Notes(found));
+        return DoctorDocument.Of(found);
 
         async Task<T?> TryAsync<T>(string what, Task<T> ask) where T : class
         {
@@ -91,12 +127,5 @@ internal sealed class DoctorReader(
         {
             return [];
         }
-    }
-
-    private static string Well(Examination found)
-    {
-        string[] losses = [.. found.Views().Select(v => v.Site).Distinct().Select(found.LossWith).Where(l => l.Length > 0)];
-        return losses.Length > 0 ? $"all is well; {string.Join("; ", losses)}"
-            : found.IsLossKnown ? "all is well; no site has anything that the others lack" : "all is well";
     }
 }

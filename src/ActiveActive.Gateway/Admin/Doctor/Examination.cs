@@ -21,6 +21,8 @@ internal sealed record Examination(DateTimeOffset At)
     /// <summary>What each site's silos say of themselves.</summary>
     public IReadOnlyList<SiteCheckup> Checkups { get; init; } = [];
 
+    public IReadOnlyList<ServerCheckup> Servers { get; init; } = [];
+
     /// <summary>The gateway that was asked; null if only its traffic is known.</summary>
     public GatewayReport? Own { get; init; }
 
@@ -52,6 +54,15 @@ internal sealed record Examination(DateTimeOffset At)
     /// <remarks>An installation without strong state has none, and needs none.</remarks>
     public string? ArbiterTrouble =>
         Traffic?.ArbiterTrouble is { } text && !text.Contains("have no arbiter", StringComparison.Ordinal) ? text : null;
+
+    /// <summary>The first to end of all certificates that are in sight; null if none is.</summary>
+    public CertificateEnd? FirstCertificate() =>
+        Checkups.SelectMany(site => site.Silos).Select(silo => (silo.Name, End: silo.FirstCertificate))
+            .Concat(Gateways().Select(gateway => (gateway.Name, End: gateway.FirstCertificate))).Where(one => one.End is not null)
+            .Select(one => one.Name is "" ? one.End! : one.End! with { Of = $"{one.Name} ({one.End.Of})" }).MinBy(end => end.At);
+
+    public BackupStanding Backup() =>
+        new(Checkups.Any(site => site.Facts?.KnowsBackups == true), Checkups.Max(site => site.Facts?.LastBackup));
 
     /// <summary>What would be lost with a site, in words; empty when nothing is known to be.</summary>
     public string LossWith(string site) =>

@@ -39,7 +39,7 @@ internal static class ProcessSymptoms
     private static Sign SignOf(string kind) => kind switch
     {
         "SiloLost" or "SiloSilent" => Sign.SiloAway,
-        "Failsafe" or "ArbiterUnanswered" or "LeaseLate" => Sign.ArbiterSlow,
+        "Failsafe" or "ArbiterMemberAway" or "ArbiterUnanswered" or "LeaseLate" => Sign.ArbiterSlow,
         "LinkDown" => Sign.LinkDown,
         "HubNotRead" or "HubNotWritten" or "HubThrottled" => Sign.HubFails,
         FailedCalls.Kind => Sign.CallsFail,

@@ -46,4 +46,7 @@ internal sealed record SiteCheckup(string Site, DateTimeOffset Asked, DateTimeOf
 {
     /// <summary>Why there is no answer; null if there is one.</summary>
     public string? Unknown { get; init; }
+
+    /// <summary>Null if there is no answer, or one of an earlier release.</summary>
+    public SiteFacts? Facts => Silos.Select(silo => silo.Site).OfType<SiteFacts>().FirstOrDefault();
 }

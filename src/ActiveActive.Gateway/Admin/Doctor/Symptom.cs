@@ -26,6 +26,7 @@ internal enum Sign
     NotServing,
     SiloDown,
     GatewayDown,
+    ApplicationDown,
 
     /// <summary>As its cluster sees it, while <see cref="SiloDown"/> is a supervisor's word.</summary>
     SiloAway,
@@ -47,6 +48,7 @@ internal enum Sign
     DurabilityDeclared,
     StateFull,
     PolicyDiffers,
+    ClassesMissing,
     Drained,
 
     /// <summary>Any other concern of a process; <see cref="Symptom.Kind"/> says which.</summary>
@@ -97,8 +99,10 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
             || Targets.Contains(other.Process)
             || (other.Sign is Sign.ArbitersDown or Sign.ArbiterAway or Sign.ArbiterSlow
                 && (Hits("arbiter") || Hits(WorldProcess.FarArbiter)))
+            || (other.Kind == "ArbiterMemberAway" && (Hits("site:") || Hits("link:")))
             || ((other.Sign == Sign.LinkDown || other.NeedsTheLink) && Hits("link:")),
-        Sign.SiteDown => other.Site == Site || other.About == Site || other.Sign is Sign.GroupsUnowned or Sign.WritesUnconfirmed,
+        Sign.SiteDown => other.Site == Site || other.About == Site || other.Sign is Sign.GroupsUnowned or Sign.WritesUnconfirmed
+            || other.Kind == "ArbiterMemberAway",
         Sign.GroupsUnowned => other.Sign == Sign.FarSiteBehind,
         Sign.SiteLost => other.Sign == Sign.GroupsUnowned,
         Sign.ArbitersDown => other.Sign is Sign.ArbiterAway or Sign.ArbiterSlow,
@@ -118,7 +122,8 @@ internal sealed record Symptom(Sign Sign, string Site, string What, string Remed
     };
 
     private bool FailsCalls => Sign is Sign.SiteDown or Sign.ArbiterAway or Sign.StoreDown or Sign.StoreUnwell or Sign.SiloDown
-        or Sign.SiloAway or Sign.GroupsUnowned or Sign.StateFull || Kind is "GrainOverloaded" or "IssuerWithoutKeys";
+        or Sign.SiloAway or Sign.GroupsUnowned or Sign.StateFull or Sign.ApplicationDown
+        || Kind is "GrainOverloaded" or "IssuerWithoutKeys";
 
     private bool NeedsTheLink => Sign is Sign.GroupsAlone or Sign.StateMissing or Sign.WritesUnconfirmed or Sign.FarSiteBehind
         || Kind is "NotCompared" or "RemoteAckMissed" || (Kind == "StoreUnanswered" && About != Site);

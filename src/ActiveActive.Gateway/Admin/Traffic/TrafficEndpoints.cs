@@ -163,6 +163,9 @@ internal sealed record GatewayReport
 
     /// <summary>What is wrong with it, or was lately; null from an earlier release.</summary>
     public IReadOnlyList<Concern>? Concerns { get; set; }
+
+    /// <summary>The first of its certificates to end; null if it has none.</summary>
+    public CertificateEnd? FirstCertificate { get; set; }
 }
 
 /// <summary>Says what this gateway sees.</summary>
@@ -186,6 +189,7 @@ internal sealed class GatewayReporter(
             Policy = PolicyDocument.From(snapshot.Policy),
             // A report is sent as a request's body, which has a limit.
             Concerns = [.. checkup.Read().OrderByDescending(concern => concern.IsCurrent).Take(MostConcerns)],
+            FirstCertificate = checkup.FirstCertificate,
             Sites =
             [
                 .. snapshot.Sites.Select(s => new SiteReport(

@@ -35,7 +35,10 @@ pageTest('FrontPage_ToAScreenReaderAndAKeyboard_HasTheFourQuestionsFirstAndEvery
 
 pageTest('FrontPage_WithWritesToLoseAndFailedCalls_HasNoGreenBesideThem', async page => {
   const finding = { what: 'the store of site b does not answer', remedy: 'start it', follows: ['calls go to site a'] };
-  await pretend(page, 'admin/doctor', doctor => { doctor.findings = [{ ...finding, since: '2020-01-02T12:00:00Z' }]; });
+  await pretend(page, 'admin/doctor', doctor => {
+    doctor.findings = [{ ...finding, since: '2020-01-02T12:00:00Z' }];
+    doctor.sites = [{ site: 'a', loss: 'unsafe', reasons: [finding.what] }, { site: 'b', loss: 'unknown', reasons: [] }];
+  });
   await pretend(page, 'admin/traffic', traffic => { traffic.sites[0].calls.failuresPerSecond = 5.6; });
   await pretend(page, 'admin/replication', ({ sites }) => {
     Object.assign(sites[0].report?.lostIfDied ?? {}, { total: 36, isComplete: true, confirmedMillisecondsAgo: 10 });
@@ -43,6 +46,7 @@ pageTest('FrontPage_WithWritesToLoseAndFailedCalls_HasNoGreenBesideThem', async 
   });
 
   await shows(card(page, LOSS), /Site A\s+36 writes[^]*Site B\s+not known/);
+  await shows(card(page, LOSS), /Without site A\s+not safe\s+the store of site b[^]*Without site B\s+not known[^]*Last good backup/);
   await shows(card(page, 'Who serves what now'), /Site A\s+failing calls/);
   await shows(card(page, 'What is wrong'), /The store of site b does not answer since 2020-01-0\d .*\s+Start it/);
   const besideFigures = [card(page, LOSS), card(page, 'Replicated state'), page.getByRole('banner'),

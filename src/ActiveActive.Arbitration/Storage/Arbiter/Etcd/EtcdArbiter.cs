@@ -19,6 +19,7 @@ public sealed class EtcdArbiter : IArbiter, IDisposable
     private readonly ArbiterMembers _members;
     private readonly EtcdJson _json;
     private readonly EtcdHistory _history;
+    private readonly Lazy<EtcdRollCall> _rollCall;
     private string? _token;
     private EtcdListing? _listing;
 
@@ -39,6 +40,7 @@ public sealed class EtcdArbiter : IArbiter, IDisposable
         _members = new ArbiterMembers(options, time);
         _options = options;
         _time = time;
+        _rollCall = new(() => new(options, time));
         _json = new EtcdJson(options.KeyPrefix);
         _history = new EtcdHistory(options, CompactAsync, time, logger);
         EtcdHistory.ExpectFailures();
@@ -95,12 +97,21 @@ public sealed class EtcdArbiter : IArbiter, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _members.Dispose();
+    public void Dispose()
+    {
+        _members.Dispose();
+        if (_rollCall.IsValueCreated) _rollCall.Value.Dispose();
+    }
+
+    /// <inheritdoc cref="EtcdRollCall"/>
+    internal Task<ArbiterMemberState[]> AskMembersAsync(TimeSpan patience) =>
+        _rollCall.Value.AskAsync(_json.Read(["roll-call"]), Volatile.Read(ref _token), Judge, patience);
 
     /// <summary>The releases of the members that answer, and let this user ask.</summary>
     internal async Task<string[]> ReadVersionsAsync(CancellationToken cancellationToken)
     {
-        var answers = await _members.AskEachAsync("/v3/maintenance/status", Volatile.Read(ref _token), Judge, cancellationToken);
+        var answers = await _members.AskEachAsync(
+            "/v3/maintenance/status", "{}"u8.ToArray(), Volatile.Read(ref _token), Judge, _options.RequestTimeout, cancellationToken);
         return [.. answers.Where(answer => answer.Verdict == ArbiterVerdict.Answered).Select(answer =>
         {
             using var status = JsonDocument.Parse(answer.Body);

@@ -21,12 +21,17 @@ internal sealed class ArbiterMembers : IDisposable
     private readonly HttpClient _http;
     private int _preferred;
 
-    public ArbiterMembers(ArbiterHttpOptions options, TimeProvider time)
+    /// <param name="options">How to reach them.</param>
+    /// <param name="time">Clock of deadlines.</param>
+    /// <param name="adapt">Changes how it connects.</param>
+    public ArbiterMembers(ArbiterHttpOptions options, TimeProvider time, Action<SocketsHttpHandler>? adapt = null)
     {
         options.Validate();
         _options = options;
         _time = time;
-        _http = new HttpClient(CreateHandler())
+        var handler = CreateHandler();
+        adapt?.Invoke(handler);
+        _http = new HttpClient(handler)
         {
             Timeout = Timeout.InfiniteTimeSpan, // deadlines are ours: one per attempt and one per call
             MaxResponseContentBufferSize = MaxResponseBytes,
@@ -62,12 +67,13 @@ internal sealed class ArbiterMembers : IDisposable
         return exchange;
     }
 
-    /// <summary>Asks every member the same about itself.</summary>
+    /// <summary>Asks every member the same, and waits for all of them.</summary>
     public async Task<ArbiterExchange[]> AskEachAsync(
-        string path, string? authorization, Func<int, ReadOnlyMemory<byte>, ArbiterVerdict> judge, CancellationToken cancellationToken)
+        string path, ReadOnlyMemory<byte> body, string? authorization, Func<int, ReadOnlyMemory<byte>, ArbiterVerdict> judge,
+        TimeSpan patience, CancellationToken cancellationToken)
     {
         var answers = await Task.WhenAll(Enumerable.Range(0, _options.Endpoints.Count).Select(member => AttemptAsync(
-            member, path, "{}"u8.ToArray(), isRepeatable: true, authorization, judge, _options.RequestTimeout, cancellationToken)));
+            member, path, body, isRepeatable: true, authorization, judge, patience, cancellationToken)));
         return [.. answers.Select(answer => answer.Exchange)];
     }
 
