@@ -168,7 +168,7 @@ services:
 
   operator:
     extends: { file: services.yml, service: operator }
-    entrypoint: [operator, --arbiter-kind, etcd, --arbiter, "https://etcd-a:2379,https://etcd-b:2379,https://etcd-w:2379",
+    entrypoint: &operator [operator, --arbiter-kind, etcd, --arbiter, "https://etcd-a:2379,https://etcd-b:2379,https://etcd-w:2379",
       --arbiter-authority, /secrets/arbiter.pem, --arbiter-certificate, /secrets/etcd.pem, --arbiter-private-key, /secrets/etcd.pem,
       --store, "a=$$a_${STORE_KIND_A:-redis}",
       --store, "b=$$b_${STORE_KIND_B:-redis}"]
@@ -180,6 +180,16 @@ services:
       ACTIVEACTIVE_AUTHORITY: /secrets/services.pem
       ACTIVEACTIVE_KEY_FILE: /secrets/admin.key
     volumes: ["${SECRETS_A:-secrets-a-}${SECRETS_A:+/}operator:/secrets:ro"]
+
+  # Makes the scheduled backups of a deployment that 'activeactive deploy' has written, and keeps its servers up for stopping silos.
+  steward:
+    extends: operator
+    entrypoint: [bash, /start/steward]
+    command: *operator
+    restart: unless-stopped
+    stop_grace_period: 140s
+    user: "0"
+    volumes: ["./start:/start:ro"]
 
   client:
     extends: { file: services.yml, service: client }

@@ -55,6 +55,7 @@ def make(engine: Engine, context: str, names: list[str]) -> None:
         write_machine(importing.stdin)
     shutil.copytree(f"{HERE}/images", context)
     shutil.copytree(f"{PROJECT}/artifacts/bin/LocalBroker/release", f"{context}/broker")
+    shutil.copy(shutil.which("docker"), f"{context}/docker")
     os.mkdir(f"{context}/packages")
     copy_packages(f"{context}/packages")
     stages = {name.rpartition("/")[2].partition(":")[0]: name for name in names}

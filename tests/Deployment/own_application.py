@@ -24,7 +24,7 @@ from user import ADDRESS, SMALL, User, say, until  # noqa: E402
 PAGE = "run/deployment.md"
 DEPLOY = "activeactive deploy Orders/Orders.csproj --front-end Front/Front.csproj --domain orders.example"
 HOSTS = ["10.0.1.5", "10.0.2.5", "10.0.3.5"]
-MOST_CONTAINERS = 12
+MOST_CONTAINERS = 14
 # Both sites' hosts publish one port on all their addresses, and here each has only one.
 SSH = '#!/bin/sh\nmkdir -p "$HOSTS/$1" && cd "$HOSTS/$1" && PUBLISH_ADDRESS=$1 exec sh -c "$2"\n'
 
@@ -32,6 +32,7 @@ SSH = '#!/bin/sh\nmkdir -p "$HOSTS/$1" && cd "$HOSTS/$1" && PUBLISH_ADDRESS=$1 e
 def write_deployment(user: User, command: str, doors: list[tuple[str, int]]) -> None:
     print(said := user.type(PAGE, command))
     assert "is not checked" not in said, "it cannot check the front end"
+    assert "not precompiled" not in said and "stays as it is" not in said
     with open(user.folder / "deploy/settings/silo.env", "a") as settings:
         settings.writelines(f"ActiveActive__{key}={value}\n" for key, value in SMALL.items())
     user.callers.go_to(doors, f"{user.folder}/deploy/secrets/a/client/services.pem")
@@ -113,7 +114,7 @@ def on_three_hosts(user: User) -> None:
 
 
 def main(feed: Path, way: str, folder: Path) -> int:
-    def act(user: User) -> None:
+    def act(user: User, _: Engine) -> None:
         user.prepare(feed)
         user.start_database()
         user.on_plain_orleans(user.callers.change_each)
@@ -124,7 +125,7 @@ def main(feed: Path, way: str, folder: Path) -> int:
     return on_engine(folder, act)
 
 
-def on_engine(folder: Path, act: Callable[[User], None]) -> int:
+def on_engine(folder: Path, act: Callable[[User, Engine], None]) -> int:
     """Gives a user a Docker engine with the third parties' images. Returns the exit code."""
     for stale in ("user", "context"):
         shutil.rmtree(folder / stale, ignore_errors=True)
@@ -134,9 +135,10 @@ def on_engine(folder: Path, act: Callable[[User], None]) -> int:
     try:
         for address in (ADDRESS, *HOSTS):
             engine.run("ip", "address", "add", f"{address}/32", "dev", "lo")
-        third_party = user.run(f"cat {PROJECT}/Dockerfile {PROJECT}/deploy/services.yml | grep -oE '[^ ]*(aspnet|postgres|etcd|openssl):[^ ]+'")
+        third_party = user.run(f"cd {PROJECT}; cat Dockerfile deploy/services.yml deploy/application/upkeep.yml "
+                               "| grep -oE '[^ ]*(aspnet|postgres|etcd|openssl|docker):[^ ]+'")
         make(engine, f"{folder}/context", sorted(set(third_party.split())))
-        act(user)
+        act(user, engine)
         return 0
     except (AssertionError, OSError, RuntimeError) as failure:
         say(f"FAILED: {failure}")

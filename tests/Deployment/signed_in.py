@@ -96,7 +96,7 @@ def judge(user: User, channels: list[str]) -> None:
 
 
 def main(options: argparse.Namespace, folder: Path) -> int:
-    def act(user: User) -> None:
+    def act(user: User, _: object) -> None:
         move_in(user, options.packed.resolve(), options.backplane)
         deploy(user)
         judge(user, ["stream", "blazor", *(["group", "user"] if options.backplane else [])])

@@ -48,6 +48,8 @@ def write_release(user: User, command: str) -> str:
     print(user.type(PAGE, command))
     hidden, archive = user.folder / "deploy/.activeactive", f"{user.folder}/images.tar"
     tag = re.search("TAG=(.*)", (hidden / "variables").read_text())[1]
+    # 'update' adds a checksum of the images' layers, and what stands in for Docker here names none.
+    tag += "-" + user.run("echo | cksum").split()[0]
     write_images(archive, {f"{REGISTRY}/orders-{image}": (f"{hidden}/programs/{folder}", program) for image, (folder, program) in PROGRAMS.items()}, [tag])
     return archive
 

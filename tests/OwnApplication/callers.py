@@ -83,6 +83,9 @@ class Callers:
     def get(self, path: str, door: int = 0) -> str:
         return self.pool.submit(self._send, self.doors[door], "GET", path).result()
 
+    def put(self, path: str, door: int = 0) -> None:
+        self.pool.submit(self._send, self.doors[door], "PUT", path).result()
+
     def _change(self, caller: int, grain: str, removes: bool) -> None:
         entries = self.known[grain]
         entry = next((name for name, is_there in entries.items() if is_there), None) if removes else None

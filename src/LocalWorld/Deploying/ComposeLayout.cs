@@ -16,6 +16,8 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
     /// <summary>Without the prefix, under which libraries of 0.2.0 would refuse it.</summary>
     private const string WebKeys = "  WebKeys__SecretFile: /secrets/web-keys.secret";
 
+    private const string RedisStart = "TERM, /bin/sh, /start/store";
+
     private const int PagesPort = 8080;
     private const int LinkPort = 8443;
     private const int OperationsPort = 8081;
@@ -28,7 +30,7 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 
     private readonly DeploymentChoices _choices = deployment.Choices;
     private readonly StringBuilder _services = new();
-    private readonly List<string> _volumes = [];
+    private readonly List<string> _volumes = ["stopping"];
     private readonly HashSet<string> _built = [];
 
     private IEnumerable<int> Silos => Enumerable.Range(1, _choices.Silos);
@@ -38,6 +40,7 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
         foreach (var site in Sites.Where(IsHere)) AddSite(site);
         if (IsHere(Witness)) AddArbiter(Witness);
         if (host != Witness) AddOperator();
+        AddUpkeep();
         if (host != Witness && _choices.Monitoring) AddMonitoring();
         var own = host is null ? "compose.override.yml" : $"host-{host}.override.yml";
         return $"""
@@ -77,6 +80,9 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 
     private string AddressOf(string site) => _choices.Hosts[site == Witness ? 2 : site == "a" ? 0 : 1];
 
+    private string AddressOf(string site, int silo) =>
+        host is null ? MachineSlot.Shift($"172.30.{(site == "a" ? 1 : 2)}.{10 + silo}", deployment.Slot) : AddressOf(site);
+
     private string[] StoresOf(string site) => _choices.Store == Redis ? [$"sql-{site}", $"store-{site}"] : [$"sql-{site}"];
 
     private string? HubOf(string site) => deployment.Hub() switch { Kafka => $"hub-{site}", Redis => $"hub-redis-{site}", _ => null };
@@ -87,9 +93,8 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 
     private void AddSite(string site)
     {
-        Add($"sql-{site}", $"sql-{site}", Data($"sql-{site}", "/var/lib/postgresql/data"), Publish((5432, 5432)), On($"site-{site}"));
-        if (_choices.Store == Redis)
-            Add($"store-{site}", $"store-{site}", Data($"store-{site}", "/data"), Publish((6379, 6379)), On($"site-{site}"));
+        AddOutlasting($"sql-{site}", "INT, /bin/sh, /start/sql", "/var/lib/postgresql/data", Publish((5432, 5432)), On($"site-{site}"));
+        if (_choices.Store == Redis) AddOutlasting($"store-{site}", RedisStart, "/data", Publish((6379, 6379)), On($"site-{site}"));
         if (HubOf(site) is { } hub) AddHub(site, hub);
         AddArbiter(site);
         foreach (var number in Silos) AddSilo(site, number);
@@ -104,20 +109,47 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 
     private void AddHub(string site, string hub)
     {
-        var (isKafka, networks) = (deployment.Hub() == Kafka, On($"site-{site}", "intersite"));
-        var port = isKafka ? 9092 : 6380;
-        Add(hub, hub, Data(hub, isKafka ? "/var/lib/kafka/data" : "/data"), Publish((port, port)), networks);
-        if (isKafka) Add($"hub-topic-{site}", $"hub-topic-{site}", After(hub), On($"site-{site}"));
+        var networks = On($"site-{site}", "intersite");
+        if (deployment.Hub() == Redis)
+        {
+            AddOutlasting(hub, RedisStart, "/data", Publish((6380, 6380)), networks);
+            return;
+        }
+
+        Add(hub, hub, Data(hub, "/var/lib/kafka/data"), Publish((9092, 9092)), networks);
+        Add($"hub-topic-{site}", $"hub-topic-{site}", After(hub), On($"site-{site}"));
     }
 
-    private void AddArbiter(string site) => Add(
-        $"etcd-{site}", $"etcd-{site}", $"environment: {{ ETCD_NAME: {site} }}", Data($"etcd-{site}", "/etcd-data"),
-        Publish((2379, 2379), (2380, 2380)), On("intersite"), Elsewhere());
+    private void AddArbiter(string site)
+    {
+        (int, int)[] metrics = site == Witness && _choices.Monitoring ? [(ScrapeTargets.ArbiterPort, ScrapeTargets.ArbiterPort)] : [];
+        AddOutlasting(
+            $"etcd-{site}", "TERM, etcd", "/etcd-data",
+            [
+                .. Image("arbiter", $"{DeploymentFiles.Hidden}/arbiter"), $"environment: {{ ETCD_NAME: {site} }}",
+                Publish([(2379, 2379), (2380, 2380), .. metrics]), On("intersite"), Elsewhere(),
+            ]);
+    }
+
+    /// <summary>Adds a server that silos need until they have stopped.</summary>
+    /// <param name="name">Of the service, its template and its volume.</param>
+    /// <param name="start">The signal that stops it, and its command.</param>
+    /// <param name="data">Where it has its volume.</param>
+    /// <param name="lines">The rest of its definition.</param>
+    private void AddOutlasting(string name, string start, string data, params string?[] lines)
+    {
+        _volumes.Add(name);
+        Add(name, name,
+            [
+                $"entrypoint: [/bin/sh, /start/outlast, {start}]", "stop_grace_period: 150s",
+                $"volumes: [\"{name}:{data}\", \"./{DeploymentFiles.Hidden}/start:/start:ro\", \"stopping:/stopping\"]", .. lines,
+            ]);
+    }
 
     private void AddSilo(string site, int number)
     {
         var (other, servesPages) = (OtherOf(site), deployment.FrontProgram is null);
-        var address = host is null ? $"172.30.{(site == "a" ? 1 : 2)}.{10 + number}" : AddressOf(site);
+        var address = AddressOf(site, number);
         var (siloPort, clientPort) = (SiloPorts + number, ClientPorts + number);
         List<(int, int)> ports = [(siloPort, siloPort), (clientPort, clientPort), (LinkPorts + number, LinkPort)];
         if (servesPages) ports.Add((PagesPorts + number, PagesPort));
@@ -179,6 +211,30 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
             ]);
     }
 
+    /// <summary>Adds the containers of <c>upkeep.yml</c>, and the steward, which is an operator.</summary>
+    private void AddUpkeep()
+    {
+        var folders = Sites.Append(Witness).Where(IsHere).Select(site => $"\"./secrets/{site}:/secrets/{site}\"");
+        Extend("upkeep.yml", "certificates", "certificates", $"volumes: [{string.Join(", ", folders)}]");
+        if (host is not null) Extend("upkeep.yml", "starter", "starter", $"environment: {{ PROJECT: {deployment.Name}-{host} }}");
+        if (host == Witness) return;
+        Add("steward", "steward",
+            [
+                .. Image("operator"), "environment:", $"  SITES: {host ?? string.Join(' ', Sites)}",
+                "  EVERY_MINUTES: ${BACKUP_EVERY_MINUTES:-1440}", "  KEPT: ${BACKUPS_KEPT:-14}",
+                $"  WATCHED: {string.Join(' ', Sites.Select(Watched))}",
+                $"volumes: [\"./backups:/backups\", \"./secrets/{host ?? "a"}/operator:/secrets:ro\", \"stopping:/stopping\",",
+                $"  \"./{DeploymentFiles.Hidden}/probe:/usr/local/bin/probe:ro\"]", On("site-a", "site-b", "intersite"), Elsewhere(),
+            ]);
+    }
+
+    /// <summary>A site as <c>start/steward</c> takes it: its gateway, and all its silos.</summary>
+    private string Watched(string site) => string.Join(',',
+    [
+        host is null ? $"gateway-{site}:8090" : $"{AddressOf(site)}:8090",
+        .. Silos.Select(n => $"{AddressOf(site, n)}:{SiloPorts + (host is null ? 1 : n)}"),
+    ]);
+
     private void AddMonitoring()
     {
         foreach (var service in (string[])["prometheus", "alertmanager", "grafana", "traces"])
@@ -186,6 +242,10 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
             _services.Append("  ").Append(service).Append(":\n    extends: { file: .activeactive/monitoring.yml, service: ")
                 .Append(service).Append(" }\n    depends_on: !reset {}\n");
             if (host is not null) _services.Append("    networks: !reset []\n");
+            if (service == "prometheus" && host is not null)
+                _services.Append("    ").Append(Elsewhere()).Append("\n    command: [--config.file=/etc/prometheus/")
+                    .Append(ScrapeTargets.FileOf(host))
+                    .Append(", --storage.tsdb.retention.time=7d, \"--web.external-url=http://127.0.0.1:19090\"]\n");
             if (service == "prometheus" && host == "b") _services.Append("    volumes: [\"./secrets/b/prometheus:/secrets:ro\"]\n");
             // The template takes them from .env, which is kept in git.
             if (service == "alertmanager") _services.Append("    environment: !reset {}\n    env_file: settings/alerts.env\n");
@@ -194,17 +254,22 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
         }
     }
 
-    private void Add(string name, string template, params string?[] lines)
+    private void Add(string name, string template, params string?[] lines) => Extend("tls.yml", name, template, lines);
+
+    private void Extend(string file, string name, string template, params string?[] lines)
     {
-        _services.Append("  ").Append(name).Append(":\n    extends: { file: .activeactive/tls.yml, service: ").Append(template)
-            .Append(" }\n");
+        _services.Append("  ").Append(name).Append(":\n    extends: { file: .activeactive/").Append(file).Append(", service: ")
+            .Append(template).Append(" }\n");
         foreach (var line in lines.OfType<string>()) _services.Append("    ").Append(line).Append('\n');
         _services.Append('\n');
     }
 
-    /// <summary>Only the first service of an image builds it.</summary>
-    private string?[] Image(string stage) =>
-        [$"image: {deployment.Name}-{stage}", _built.Add(stage) ? $"build: {{ context: .activeactive, target: {stage} }}" : null];
+    /// <summary>Only the first service of an image builds it. By the label, <c>update</c> finds the ones that it has replaced.</summary>
+    private string?[] Image(string stage, string context = DeploymentFiles.Hidden) =>
+    [
+        $"image: {deployment.Name}-{stage}",
+        _built.Add(stage) ? $"build: {{ context: {context}, target: {stage}, labels: [activeactive.deployment={deployment.Name}] }}" : null,
+    ];
 
     private string Data(string volume, string path)
     {

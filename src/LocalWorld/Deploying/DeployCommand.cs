@@ -77,19 +77,13 @@ internal sealed class DeployCommand
         if (problems.ToArray() is [_, ..] all) throw new WorldException(string.Join("\n  and: ", all));
     }
 
-    /// <summary>The lines of a Compose <c>env_file</c> that set something, without their quotes.</summary>
-    private static IEnumerable<string> SettingsIn(string file) =>
-        from line in File.Exists(file) ? File.ReadAllLines(file) : []
-        let parts = line.Trim().Split('=', 2, StringSplitOptions.TrimEntries)
-        where parts is [[not ('#' or '-'), ..], _]
-        select $"{parts[0]}={(parts[1] is ['\'', .. var a, '\''] ? a : parts[1] is ['"', .. var b, '"'] ? b : parts[1])}";
-
     internal static Task<string> MakeSecretsAsync(DeploymentFolder folder, DeploymentPlan deployment, CancellationToken stop) =>
         InstalledProgram.RunAsync(
             "making the secrets, which needs openssl,",
             [
                 "env", "SECURITY=tls", "OWNER=anybody", $"FRONT_END={(deployment.FrontProgram is null ? "" : "yes")}", "EVERY=",
                 "WEB_KEYS=yes", $"GATEWAY_NAMES={string.Join(',', deployment.GatewayNames())}",
+                $"RESERVE={(deployment.Choices.Target == DeploymentTarget.Kubernetes ? "" : "yes")}",
                 "sh", folder.PathOf($"{DeploymentFiles.Hidden}/make-secrets"), folder.PathOf("secrets/authority"),
                 .. DeploymentChoices.Sites.Append("w").Select(site => $"{site}={folder.PathOf($"secrets/{site}")}"),
             ],
@@ -97,7 +91,7 @@ internal sealed class DeployCommand
 
     private static IEnumerable<string> Summary(DeploymentPlan deployment, string folder)
     {
-        var (choices, (gateways, consoles)) = (deployment.Choices, DeploymentFiles.AddressesOf(deployment.Choices));
+        var (choices, (gateways, consoles)) = (deployment.Choices, DeploymentFiles.AddressesOf(deployment));
         yield return $"wrote {folder} for service {DeploymentPlan.Quote(deployment.Application.ServiceId!)}, release {deployment.Tag}";
         yield return $"  each site   {choices.Silos} silos{(deployment.FrontProgram is null ? "" : ", the front end")}, a gateway, "
             + $"state in {choices.Store}, {(deployment.Hub() is { } hub ? $"hub on {hub}" : "no hub, since no state is replicated")}";
@@ -120,17 +114,19 @@ internal sealed class DeployCommand
         var folder = new DeploymentFolder(shown);
         var choices = Choose(parsed, folder);
         Refuse(choices.Problems());
+        DeploymentPlan[] neighbours = folder.Earlier is null ? [.. folder.Neighbours()] : [];
+        var slot = folder.Earlier?.Slot ?? MachineSlot.Choose(choices, neighbours);
 
         using var programs = new PublishedPrograms();
         await output.WriteLineAsync($"publishing {Path.GetFileName(choices.Project)}");
         var silo = await programs.AddSiloAsync(Path.GetFullPath(choices.Project, folder.Root), stop);
-        var (facts, warnings) = await programs.ExamineAsync(silo, SettingsIn(folder.PathOf("settings/silo.env")));
+        var (facts, warnings) = await programs.ExamineAsync(silo, new(folder, "silo"));
         if (choices.FrontEnd is not null) await output.WriteLineAsync($"publishing {Path.GetFileName(choices.FrontEnd)}");
         var front = choices.FrontEnd is null ? null
             : await programs.AddFrontEndAsync(Path.GetFullPath(choices.FrontEnd, folder.Root), stop);
         if (front is not null)
         {
-            var found = await programs.ExamineFrontEndAsync(front, SettingsIn(folder.PathOf("settings/front.env")), output);
+            var found = await programs.ExamineFrontEndAsync(front, new(folder, "front"), output);
             // A check that has failed this time must not take the pods' services away.
             facts = facts with { HasConnections = found.HasConnections ?? folder.Earlier?.Application.HasConnections ?? false };
             warnings = [.. warnings, .. found.Warnings];
@@ -138,14 +134,15 @@ internal sealed class DeployCommand
 
         programs.AddOurs();
         var name = folder.Earlier?.Name ?? DeploymentPlan.NameOf(silo, Path.GetFileName(folder.Root));
-        var deployment = new DeploymentPlan(name, choices, facts, silo, front, Tag: "");
+        var deployment = new DeploymentPlan(name, choices, facts, silo, front, Tag: "") { Slot = slot };
 
         foreach (var warning in warnings) await output.WriteLineAsync(warning);
+        Refuse(deployment.Collisions(neighbours));
         Refuse(deployment.Problems(folder.Earlier, programs.SiloHas).Concat(warnings is [] || parsed.GetValue(_despiteWarnings) ? []
             : ["by the warnings above, the sites could give different answers. Follow them, or pass --despite-warnings."]));
 
         await programs.PrecompileAsync(Path.GetFullPath(choices.Project, folder.Root), choices.Target, output, stop);
-        deployment = deployment with { Tag = programs.Tag() };
+        deployment = deployment with { Tag = programs.Tag(folder.EditOf($"{DeploymentFiles.Hidden}/Dockerfile")) };
         var offered = await folder.WriteAsync(deployment, DeploymentFiles.Of(deployment), () => MakeSecretsAsync(folder, deployment, stop));
         programs.CopyTo(folder.PathOf($"{DeploymentFiles.Hidden}/programs"));
         foreach (var line in Summary(deployment, shown)) await output.WriteLineAsync(line);

@@ -1,11 +1,10 @@
-using System.Text.RegularExpressions;
 using static ActiveActive.LocalWorld.Deploying.DeploymentChoices;
 
 namespace ActiveActive.LocalWorld.Deploying;
 
 /// <summary>Every file of a deployment but its programs and secrets, by its path in the deployment's folder. Pure.</summary>
 /// <remarks>All that is not for the user is in a folder whose name begins with a dot, which a project around it leaves out.</remarks>
-internal static partial class DeploymentFiles
+internal static class DeploymentFiles
 {
     public const string Hidden = ".activeactive";
 
@@ -16,6 +15,8 @@ internal static partial class DeploymentFiles
         /backups/
         /{Hidden}/programs/
         *.new
+        # It has no secrets, and a clone needs it.
+        !/.env
 
         """;
 
@@ -26,6 +27,7 @@ internal static partial class DeploymentFiles
             [".gitignore"] = Ignored,
             ["activeactive"] = Templates.Read("application/activeactive"),
             ["faults"] = Templates.Read("application/faults"),
+            [$"{Hidden}/check-folder"] = Templates.Read("application/check-folder"),
             [$"{Hidden}/Dockerfile"] = Templates.Dockerfile(deployment),
             [$"{Hidden}/make-secrets"] = Templates.Read("make-secrets"),
             [$"{Hidden}/probe"] = Templates.Read("probe"),
@@ -37,19 +39,21 @@ internal static partial class DeploymentFiles
     }
 
     /// <summary>Where callers and operators reach the gateway of each site.</summary>
-    public static (string[] Gateways, string[] Consoles) AddressesOf(DeploymentChoices choices) => choices.Target switch
+    public static (string[] Gateways, string[] Consoles) AddressesOf(DeploymentPlan deployment) => deployment.Choices switch
     {
-        DeploymentTarget.Kubernetes =>
+        { Target: DeploymentTarget.Kubernetes } choices =>
             ([$"https://{choices.Domain}"], [.. Sites.Select(site => $"https://admin-{site}.{choices.Domain}:8090")]),
-        DeploymentTarget.ThreeHosts => (
+        { Target: DeploymentTarget.ThreeHosts } choices => (
             [$"https://{choices.Hosts[0]}:18080", $"https://{choices.Hosts[1]}:18080"],
             [$"https://{choices.Hosts[0]}:8090", $"https://{choices.Hosts[1]}:8090"]),
-        _ => (["https://127.0.0.1:18080", "https://127.0.0.1:28080"], ["https://127.0.0.1:18090", "https://127.0.0.1:28090"]),
+        _ => ([Here(deployment, 18080), Here(deployment, 28080)], [Here(deployment, 18090), Here(deployment, 28090)]),
     };
+
+    private static string Here(DeploymentPlan deployment, int port) => MachineSlot.Shift($"https://127.0.0.1:{port}", deployment.Slot);
 
     private static string Variables(DeploymentPlan deployment)
     {
-        var (choices, (gateways, consoles)) = (deployment.Choices, AddressesOf(deployment.Choices));
+        var (choices, (gateways, consoles)) = (deployment.Choices, AddressesOf(deployment));
         return $"""
             # Written by 'activeactive deploy', for the scripts.
             NAME={deployment.Name}
@@ -93,6 +97,9 @@ internal static partial class DeploymentFiles
             # The addresses on which the application, and the consoles and dashboards, are published. 0.0.0.0 is every address.
             PUBLISH_ADDRESS={(choices.Target == DeploymentTarget.OneMachine ? "127.0.0.1" : "0.0.0.0")}
             ADMIN_ADDRESS=127.0.0.1
+            # Each site is backed up into the folder backups/scheduled this often, and this many of its backups are kept.
+            BACKUP_EVERY_MINUTES=1440
+            BACKUPS_KEPT=14
 
             """;
         foreach (var kind in deployment.Images().Except(["operator"]))
@@ -101,21 +108,26 @@ internal static partial class DeploymentFiles
                 # Put a value in single quotes if it has a dollar sign. Then run ./update.
 
                 """;
-        foreach (var file in (string[])["on-host", "operator-here", "update-here"])
+        foreach (var file in (string[])["on-host", "operator-here", "update-here", "update-servers"])
             files[$"{Hidden}/{file}"] = Templates.Read($"application/{file}");
         foreach (var file in (string[])["update", "faults/compose"]) files[$"{Hidden}/{file}"] = Templates.Read(file);
         Copy(files, "start", "start");
+        files[$"{Hidden}/arbiter/Dockerfile"] = Templates.Read("application/arbiter.Dockerfile");
+        files[$"{Hidden}/upkeep.yml"] = Templates.Read("application/upkeep.yml");
 
         var (values, unused) = (Decided(deployment), Unused(deployment).ToArray());
-        foreach (var file in (string[])["services.yml", "tls.yml", "networks.yml"])
-            files[$"{Hidden}/{file}"] = Templates.Adapt(Templates.Read(file), values, unused);
+        foreach (var file in (string[])["services.yml", "tls.yml", "networks.yml"]) Adapt(file);
         if (!choices.Monitoring) return;
         files["settings/alerts.env"] = "# Webhooks for critical alerts, and for all others. Then run ./update.\nPAGE_URL=\nTICKET_URL=\n";
-        files[$"{Hidden}/monitoring.yml"] = Templates.Adapt(Templates.Read("monitoring.yml"), values, unused);
+        Adapt("monitoring.yml");
         foreach (var folder in (string[])["prometheus", "alertmanager", "grafana"]) Copy(files, folder, folder);
-        var silos = Sites.SelectMany(site => Enumerable.Range(1, choices.Silos).Select(number => $"silo-{site}-{number}"));
-        const string Scrapes = $"{Hidden}/prometheus/prometheus.tls.yml";
-        files[Scrapes] = ScrapedSilos().Replace(files[Scrapes], $"[{string.Join(", ", silos)}]");
+        files.Remove($"{Hidden}/prometheus/prometheus.yml");
+        files.Remove($"{Hidden}/prometheus/prometheus.tls.yml");
+        foreach (var host in choices.Target == DeploymentTarget.OneMachine ? (string?[])[null] : [.. Sites])
+            files[$"{Hidden}/prometheus/{ScrapeTargets.FileOf(host)}"] = ScrapeTargets.Write(choices, host);
+
+        void Adapt(string file) =>
+            files[$"{Hidden}/{file}"] = MachineSlot.Shift(Templates.Adapt(Templates.Read(file), values, unused), deployment.Slot);
     }
 
     /// <summary>The variables of the shop's <c>.env</c> that the choices decide.</summary>
@@ -160,7 +172,4 @@ internal static partial class DeploymentFiles
         foreach (var file in Templates.Below(from).Where(file => !file.EndsWith(".test.yml", StringComparison.Ordinal)))
             files[$"{Hidden}/{to}/{file}"] = Templates.Read($"{from}/{file}");
     }
-
-    [GeneratedRegex(@"\[silo-a-1[^\]]*\]")]
-    private static partial Regex ScrapedSilos();
 }

@@ -25,14 +25,19 @@ internal sealed class DeploymentFolder
     public DeploymentFolder(string path)
     {
         Root = Path.GetFullPath(path);
-        if (File.Exists(PathOf(RecordFile))) _record = ReadRecord();
-        else if (File.Exists(Root) || (Directory.Exists(Root) && Directory.EnumerateFileSystemEntries(Root).Any()))
+        if (File.Exists(PathOf(RecordFile))) _record = ReadRecord(PathOf(RecordFile));
+        else if (File.Exists(Root) || (Directory.Exists(Root) && !HoldsOnlyPreparations()))
             throw new WorldException($"'{path}' is there already, and is no deployment of this tool: name a new folder with --to.");
         // New certificates would not trust the old ones, so the update would cut the sites apart.
         if (_record is { HasSecrets: true } && !File.Exists(PathOf("secrets/authority/authority.key")))
             throw new WorldException(
                 $"'{path}' lacks its folder 'secrets', which is not kept in git: bring it back, with 'settings', from your copy. For a "
                 + "new installation, name another folder with --to.");
+        // Written anew they would have the defaults, and the next update would put those into production.
+        if (_record?.Files.Keys.Where(file => IsUsers(file) && !File.Exists(PathOf(file))).ToArray() is [_, ..] lacking)
+            throw new WorldException(
+                $"'{path}' lacks {string.Join(", ", lacking)}: bring back your settings from your copy, or from a host's folder "
+                + $"activeactive/{_record.Deployment.Name}. If a file had none, make it empty.");
     }
 
     public string Root { get; }
@@ -41,6 +46,18 @@ internal sealed class DeploymentFolder
     public DeploymentPlan? Earlier => _record?.Deployment;
 
     public string PathOf(string file) => Path.Combine(Root, file);
+
+    /// <summary>The installations in the folders beside this one.</summary>
+    public IEnumerable<DeploymentPlan> Neighbours()
+    {
+        var parent = Directory.GetParent(Root);
+        foreach (var other in parent is { Exists: true } ? parent.GetDirectories().Where(other => other.FullName != Root) : [])
+            if (Path.Combine(other.FullName, RecordFile) is var file && File.Exists(file)) yield return ReadRecord(file).Deployment;
+    }
+
+    /// <summary>The text of one of our files, if the user has edited it; otherwise null.</summary>
+    public string? EditOf(string file) => File.Exists(PathOf(file)) && File.ReadAllText(PathOf(file)) is var text
+        && Digest(text) != _record?.Files.GetValueOrDefault(file) ? text : null;
 
     /// <summary>Decides what becomes of one file. Each argument is a digest, or null where there is no file.</summary>
     /// <param name="written">What we gave the user last time.</param>
@@ -65,11 +82,12 @@ internal sealed class DeploymentFolder
             switch (FateOf(written.GetValueOrDefault(file), File.Exists(path) ? Digest(File.ReadAllText(path)) : null, Digest(text)))
             {
                 case FileFate.Write: Write(file, text!); break;
-                case FileFate.Offer: Write(file + Offered, text!); break;
+                case FileFate.Offer when !IsUsers(file): Write(file + Offered, text!); break;
                 case FileFate.Delete: File.Delete(path); break;
             }
         }
 
+        if (Directory.Exists(PathOf("settings"))) File.SetUnixFileMode(PathOf("settings"), Private);
         var record = new Record(Format, deployment, files.ToDictionary(file => file.Key, file => Digest(file.Value)!), HasSecrets: true);
         WriteRecord(record with { HasSecrets = _record?.HasSecrets ?? false });
         await makeSecrets();
@@ -80,21 +98,28 @@ internal sealed class DeploymentFolder
     private static string? Digest(string? text) =>
         text is null ? null : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n"))))[..16];
 
-    private Record ReadRecord()
+    /// <summary>Ours are only their beginnings.</summary>
+    private static bool IsUsers(string file) => file == ".env" || file.StartsWith("settings/", StringComparison.Ordinal);
+
+    private static Record ReadRecord(string file)
     {
         try
         {
-            using var document = JsonDocument.Parse(File.ReadAllText(PathOf(RecordFile)));
+            using var document = JsonDocument.Parse(File.ReadAllText(file));
             return document.RootElement.GetProperty("format").GetInt32() > Format
-                ? throw new WorldException($"a newer release of this tool wrote '{Root}': update the tool.")
+                ? throw new WorldException($"a newer release of this tool wrote '{file}': update the tool.")
                 : document.Deserialize<Record>(Json) is { Deployment: { Choices: not null, Application: not null }, Files: not null } record
                     ? record : throw new JsonException("parts of it are missing.");
         }
         catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            throw new WorldException($"'{PathOf(RecordFile)}' is damaged: {error.Message} Bring it back from git, or from your copy.");
+            throw new WorldException($"'{file}' is damaged: {error.Message} Bring it back from git, or from your copy.");
         }
     }
+
+    /// <summary>An application may need settings and secrets even to be checked.</summary>
+    private bool HoldsOnlyPreparations() =>
+        Directory.EnumerateFileSystemEntries(Root).All(entry => Path.GetFileName(entry) is "settings" or "secrets");
 
     private void WriteRecord(Record record) => Write(RecordFile, JsonSerializer.Serialize(record, Json) + "\n");
 

@@ -17,6 +17,9 @@ internal sealed partial record DeploymentPlan(
 
     private const int LongestName = 30;
 
+    /// <summary>Its <see cref="MachineSlot"/>.</summary>
+    public int Slot { get; init; }
+
     /// <summary>Its hub's kind; null if it needs none.</summary>
     public string? Hub() => Application.NeedsHub ? Choices.Hub : null;
 
@@ -78,6 +81,15 @@ internal sealed partial record DeploymentPlan(
         if (Choices.Store != earlier.Choices.Store)
             yield return $"the data is in {earlier.Choices.Store}, and {Choices.Store} would start empty: back it up, and restore it "
                 + $"there. {Anew}";
+    }
+
+    /// <summary>Why a new installation could not run beside those of the neighbouring folders.</summary>
+    public IEnumerable<string> Collisions(IEnumerable<DeploymentPlan> neighbours)
+    {
+        if (Slot == MachineSlot.Count) yield return $"the folders beside it have {Slot} installations for this machine: remove one.";
+        foreach (var other in neighbours.Where(other => other.Choices.Hosts.Intersect(Choices.Hosts).Any()))
+            yield return $"{other.Name} beside it has the ports of {other.Choices.Hosts.Intersect(Choices.Hosts).First()}: "
+                + "give this one hosts of its own, or leave out --hosts to run it on this machine.";
     }
 
     private IEnumerable<string> Packages()

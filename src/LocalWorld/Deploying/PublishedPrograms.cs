@@ -61,32 +61,33 @@ internal sealed class PublishedPrograms : IDisposable
 
     /// <summary>Runs the silo up to its sharing report, as <c>check</c> does.</summary>
     /// <param name="program">Its assembly's file name.</param>
-    /// <param name="settings">KEY=VALUE, over its own.</param>
+    /// <param name="view">Its settings and secrets.</param>
     /// <exception cref="WorldException">It cannot be checked.</exception>
-    public async Task<(ApplicationFacts Facts, string[] Warnings)> ExamineAsync(string program, IEnumerable<string> settings)
+    public async Task<(ApplicationFacts Facts, string[] Warnings)> ExamineAsync(string program, ContainerView view)
     {
-        var (report, code, facts) = await CheckAsync(Silo, program, settings);
+        var (report, code, facts) = await CheckAsync(Silo, program, view);
         if (code == CheckCommand.Failed)
-            throw new WorldException(
-                $"{program} cannot be checked: {report.TrimEnd()}\nIt gets the variables of this command, and those of settings/silo.env.");
+            throw new WorldException($"{program} cannot be checked: {report.TrimEnd()}\n{view.Advice}");
         return facts is not null ? (facts, WarningsIn(report))
             : throw new WorldException($"{program} has an older release of ActiveActive.Orleans than this tool: update the package.");
     }
 
     /// <summary>The same for the front end. A deployment can be written without that, so a failure is only told.</summary>
     public async Task<(bool? HasConnections, string[] Warnings)> ExamineFrontEndAsync(
-        string program, IEnumerable<string> settings, TextWriter output)
+        string program, ContainerView view, TextWriter output)
     {
-        var (report, code, facts) = await CheckAsync(Front, program, settings);
+        var (report, code, facts) = await CheckAsync(Front, program, view);
         if (code != CheckCommand.Failed) return (facts?.HasConnections, WarningsIn(report));
         await output.WriteLineAsync($"{program} is not checked for sessions and hubs, which its log will name: {report.TrimEnd()}");
         return (HasConnections: null, []);
     }
 
     /// <summary>A digest of all files.</summary>
-    public string Tag()
+    /// <param name="dockerfile">The user's own; null for ours.</param>
+    public string Tag(string? dockerfile)
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        digest.AppendData(Encoding.UTF8.GetBytes(dockerfile ?? ""));
         foreach (var file in Directory.GetFiles(_folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal))
         {
             using var content = File.OpenRead(file);
@@ -127,15 +128,15 @@ internal sealed class PublishedPrograms : IDisposable
         }
     }
 
-    private async Task<(string Report, int Code, ApplicationFacts? Facts)> CheckAsync(
-        string name, string program, IEnumerable<string> settings)
+    private async Task<(string Report, int Code, ApplicationFacts? Facts)> CheckAsync(string name, string program, ContainerView view)
     {
         // On a copy: what the application writes as it starts must not get into its image.
         using var copy = new PublishedPrograms();
         Copy(Path.Combine(_folder, name), copy._folder);
+        view.Adapt(copy._folder);
         var file = Path.Combine(copy._folder, Path.GetRandomFileName());
         var (report, code) = await CheckCommand.CheckAsync(
-            Path.Combine(copy._folder, program), [.. settings, $"ACTIVEACTIVE_FACTS_FILE={file}"], "Production", CheckTimeout);
+            Path.Combine(copy._folder, program), [.. view.Settings(), $"ACTIVEACTIVE_FACTS_FILE={file}"], "Production", CheckTimeout);
         if (!File.Exists(file)) return (report, code, null);
         return (report, code, JsonSerializer.Deserialize<ApplicationFacts>(await File.ReadAllTextAsync(file), JsonSerializerOptions.Web));
     }

@@ -63,6 +63,43 @@ public sealed class DeploymentFolderTests
         Assert.Contains("lacks its folder 'secrets'", Refusal(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("settings/silo.env")]
+    [InlineData(".env")]
+    public async Task Again_InACloneWithoutItsSettings_IsRefused(string file)
+    {
+        await WriteAsync(Deployments.Plain);
+        File.Delete($"{_path}/{file}");
+
+        Assert.Contains($"lacks {file}:", Refusal(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task First_WithPreparedSettings_ChecksWithThemAndKeepsThem()
+    {
+        Directory.CreateDirectory($"{_path}/settings");
+        File.WriteAllText($"{_path}/settings/silo.env", "Licence=/secrets/key\nSql=Key=/secrets/a.pem;Url=https://x/secrets/b\nOwn=all\n");
+        File.WriteAllText($"{_path}/settings/silo-a.env", "Own=a\n");
+        var secrets = $"{_path}/secrets/a/silo";
+
+        Assert.Empty(await WriteAsync(Deployments.Plain));
+
+        Assert.Equal(
+            [$"Licence={secrets}/key", $"Sql=Key={secrets}/a.pem;Url=https://x/secrets/b", "Own=a"],
+            new ContainerView(new(_path), "silo").Settings());
+    }
+
+    [Fact]
+    public async Task Staging_OnTheHostsOfItsNeighbour_IsRefused()
+    {
+        var plan = Deployments.With(choices => choices with { Hosts = Deployments.Hosts });
+        await WriteAsync(plan);
+
+        var collision = Assert.Single(plan.Collisions(new DeploymentFolder($"{_path}/../staging").Neighbours()));
+
+        Assert.Contains("orders beside it has the ports of 10.0.1.5", collision, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Again_AfterTheSecretsCouldNotBeMade_GoesOn()
     {

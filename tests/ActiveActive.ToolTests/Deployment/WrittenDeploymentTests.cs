@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.LocalWorld.Deploying;
 using ActiveActive.Silo;
@@ -12,14 +14,14 @@ public sealed class WrittenDeploymentTests
     private readonly string _folder = Path.Combine(TestFolder.Create(), "deploy");
 
     [Fact]
-    public async Task Defaults_WithoutReplicatedState_HaveTwelveContainersAndNoHub()
+    public async Task Defaults_WithoutReplicatedState_HaveFourteenContainersAndNoHub()
     {
         var compose = Assert.Single(await WriteAsync(Deployments.Plain));
 
         Assert.Equal(
             [
-                "etcd-a", "etcd-b", "etcd-w", "gateway-a", "gateway-b", "ownership", "silo-a-1", "silo-a-2", "silo-b-1", "silo-b-2",
-                "sql-a", "sql-b",
+                "certificates", "etcd-a", "etcd-b", "etcd-w", "gateway-a", "gateway-b", "ownership", "silo-a-1", "silo-a-2", "silo-b-1",
+                "silo-b-2", "sql-a", "sql-b", "steward",
             ],
             compose.Services.Keys.Order(StringComparer.Ordinal));
         Assert.All(compose.Services.Values.SelectMany(service => service.Ports), port => Assert.Equal("127.0.0.1", port.Address));
@@ -81,6 +83,59 @@ public sealed class WrittenDeploymentTests
         Assert.All(new DirectoryInfo($"{_folder}/secrets").GetDirectories().Append(new($"{_folder}/settings")), folder =>
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, folder.UnixFileMode));
         Assert.True(new FileInfo($"{_folder}/secrets/b/front/service.pem").UnixFileMode.HasFlag(UnixFileMode.OtherRead));
+    }
+
+    [Fact]
+    public async Task Staging_OnTheSameMachine_SharesNoPortAndNoAddress()
+    {
+        var production = Deployments.With(choices => choices with { Monitoring = true });
+        var first = Assert.Single(await WriteAsync(production));
+
+        var second = Assert.Single(await WriteAsync(production with { Slot = MachineSlot.Choose(production.Choices, [production]) }));
+
+        Assert.Equal(Taken(first).Count(), Taken(second).Count());
+        Assert.Empty(Taken(first).Intersect(Taken(second)));
+
+        static IEnumerable<string> Taken(ComposeFile file) => file.Services.Values
+            .SelectMany(service => service.Ports.Select(port => $"{port.Published}").Concat(service.Networks.Values))
+            .Concat(file.Networks.Values).OfType<string>();
+    }
+
+    /// <summary>O13.</summary>
+    [Fact]
+    public async Task Certificates_ThatHaveRunOut_AreRenewedFromTheReserveAndOthersStay()
+    {
+        await WriteAsync(Deployments.Plain);
+        var secrets = $"{_folder}/secrets";
+        var (kept, key) = (File.ReadAllText($"{secrets}/a/silo/service.pem"), File.ReadAllText($"{secrets}/a/silo/site.key"));
+        using var old = new CertificateRequest("CN=old", ECDsa.Create(), HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
+        foreach (var file in (string[])["a/silo/site.pem", "w/etcd/etcd.pem", "w/reserve/etcd/etcd.1"])
+            File.WriteAllText($"{secrets}/{file}", old.ExportCertificatePem());
+
+        var (code, _, error) = await Tool.RunAsync(new("sh", [$"{_folder}/.activeactive/start/renew", $"{secrets}/a", $"{secrets}/w"]));
+
+        Assert.Equal((0, ""), (code, error));
+        Assert.Equal(File.ReadAllText($"{secrets}/w/reserve/etcd/etcd.2"), File.ReadAllText($"{secrets}/w/etcd/etcd.pem"));
+        using var link = X509Certificate2.CreateFromPemFile($"{secrets}/a/silo/site.pem", $"{secrets}/a/silo/site.key");
+        Assert.Equal("CN=site a", link.Subject);
+        Assert.NotEqual(key, File.ReadAllText($"{secrets}/a/silo/site.key"));
+        Assert.Equal(kept, File.ReadAllText($"{secrets}/a/silo/service.pem"));
+    }
+
+    [Theory]
+    [InlineData("settings/gateway.env", "settings/gateway.env")]
+    [InlineData(".env", "lacks .env")]
+    [InlineData("compose.yml", "run 'activeactive deploy' first")]
+    public async Task Update_InAClone_NamesWhatItLacks(string missing, string said)
+    {
+        await WriteAsync(Deployments.Plain);
+        File.Delete($"{_folder}/{missing}");
+
+        var (code, _, error) = await Tool.RunAsync(new("sh", [$"{_folder}/update"]));
+
+        Assert.Equal(1, code);
+        Assert.Contains(said, error, StringComparison.Ordinal);
     }
 
     [Theory]

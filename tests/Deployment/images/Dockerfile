@@ -42,7 +42,11 @@ ENTRYPOINT ["tini", "--", "pdns_server", "--daemon=no", "--guardian=no", "--disa
 
 FROM machine AS etcd
 ENV ETCDCTL_API=3
+RUN cp /usr/bin/etcd /usr/bin/etcdctl /usr/local/bin/
 CMD ["etcd"]
+
+FROM machine AS docker
+COPY docker /usr/local/bin/
 
 FROM machine AS prometheus
 WORKDIR /prometheus
