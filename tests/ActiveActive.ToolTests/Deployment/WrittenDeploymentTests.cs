@@ -86,6 +86,11 @@ public sealed class WrittenDeploymentTests
     }
 
     [Fact]
+    public void Arbiter_OfAnApplication_IsMadeOfTheImagesThatTheShopRuns() => Assert.All(
+        Templates.Read("application/arbiter.Dockerfile").Split('\n').Where(line => line.StartsWith("FROM ", StringComparison.Ordinal)),
+        line => Assert.Contains($"image: {line.Split(' ')[1]}\n", Templates.Read("services.yml"), StringComparison.Ordinal));
+
+    [Fact]
     public async Task Staging_OnTheSameMachine_SharesNoPortAndNoAddress()
     {
         var production = Deployments.With(choices => choices with { Monitoring = true });
