@@ -34,6 +34,20 @@ public sealed class StaleAddressTests
     }
 
     [Fact]
+    public async Task Relay_ThatHasWithdrawn_LeavesItsOwnSilosCache()
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var grain = Misplace(sites, Step.Called, sites.Guest).GetGrainId();
+        var cache = SiloInternals.LocatorsOf(sites.Sites.A.ServicesOf(sites.Guest))(grain.Type);
+
+        await Misplace(sites, Step.Called).TellSiloAsync();
+
+        await Until.TrueAsync(
+            "the former holder to forget its relay",
+            () => !cache.TryLookupInCache(grain, out var cached) || !sites.AddressOf(sites.Guest).Equals(cached.SiloAddress));
+    }
+
+    [Fact]
     public async Task OneWayCall_WhileAnotherGrainIsSlowToActivate_Arrives()
     {
         var steps = new Steps();
