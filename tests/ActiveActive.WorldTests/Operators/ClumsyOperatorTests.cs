@@ -66,7 +66,8 @@ public sealed class ClumsyOperatorTests(ITestOutputHelper output) : IAsyncLifeti
         var again = await scene.World.TryAsync(scene.Line);
         Assert.True(again.Code == 0 || again.Writes.IsEmpty, $"the second run has written {again.Writes.FirstOrDefault()}: {again.Text}");
         await FinishAsync(scene, $"{steps.Count} kills", isDone: true);
-        if (command is "show" or "backup" or "backup check" or "schema") Assert.Empty(steps);
+        if (command is "show" or "backup check" or "schema") Assert.Empty(steps);
+        if (command is "backup") Assert.Contains($"{DataNotes.Root}backups/", Assert.Single(steps), StringComparison.Ordinal);
         output.WriteLine($"kills of {command}: {steps.Count}");
     }
 

@@ -29,7 +29,7 @@ internal sealed class DrillVerification(
         notChecked.Add("site-local state: it has one copy");
         if (owners.Far is { IsPromoted: false } far) notChecked.Add($"the copy of strong state at the far site {far.Site}");
         if (seen.Arbiters.Count == 0)
-            notChecked.Add($"whether every member of the arbiter{(isReplicated ? " and every hub" : "")} runs: no gateway sees that");
+            notChecked.Add($"whether every member of the arbiter{(isReplicated ? " and every hub" : "")} runs: ask the doctor");
         notChecked.AddRange(seen.Gateways.Where(gateway => gateway.Status == WorldStatus.Unknown)
             .Select(gateway => $"calls through {gateway.Name}: it has never answered this gateway"));
         var strong = await new StrongVerifier(StepAsync, time) { Sites = Sites }.RunAsync(owners, Wait, _ => { }, stop);
