@@ -37,7 +37,7 @@ internal sealed partial class Precompiler
 
     /// <summary>Gets .NET's compiler from the package sources of a project.</summary>
     /// <param name="project">The user's.</param>
-    /// <param name="architecture">Of the machines that will run the programs. Any other ignores the compiled code.</param>
+    /// <param name="architecture">Of the machines that will probably run the programs.</param>
     /// <param name="stop">Interrupts it.</param>
     /// <exception cref="WorldException">The sources do not have it.</exception>
     public static async Task<Precompiler> FetchAsync(string project, Architecture architecture, CancellationToken stop)
@@ -84,9 +84,14 @@ internal sealed partial class Precompiler
         }
     }
 
-    /// <summary>Replaces the assemblies of a program. Images are kept, so a later release compiles only what has changed.</summary>
-    public async Task CompileAsync(string folder, TextWriter output, CancellationToken stop)
+    /// <summary>Compiles the assemblies of a program. Images are kept, so a later release compiles only what has changed.</summary>
+    /// <param name="folder">The program, which stays as it is: another processor cannot load an image.</param>
+    /// <param name="into">Gets a folder with the images, named as <c>uname -m</c> names their processor.</param>
+    /// <param name="output">Gets the progress.</param>
+    /// <param name="stop">Interrupts it.</param>
+    public async Task CompileAsync(string folder, string into, TextWriter output, CancellationToken stop)
     {
+        var target = Directory.CreateDirectory(Path.Combine(into, _architecture == "arm64" ? "aarch64" : "x86_64")).FullName;
         var kept = Directory.CreateDirectory(_images);
         var assemblies = Directory.GetFiles(folder, "*.dll")
             .Where(file => !HardlyRun().IsMatch(Path.GetFileName(file)) && NeedsCompiling(file)).ToDictionary(file => file, ImageOf);
@@ -94,14 +99,14 @@ internal sealed partial class Precompiler
         foreach (var (index, (assembly, image)) in missing.Index())
         {
             if (index % 20 == 0) await output.WriteLineAsync($"precompiling: {missing.Length - index} assemblies to go");
-            await CompileAsync(assembly, image, output, stop);
+            await CompileOneAsync(assembly, image, output, stop);
         }
 
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
         foreach (var (assembly, image) in assemblies.Where(assembly => File.Exists(assembly.Value)))
         {
             File.SetLastWriteTimeUtc(image, now);
-            File.Copy(image, assembly, overwrite: true);
+            File.Copy(image, Path.Combine(target, Path.GetFileName(assembly)));
         }
 
         foreach (var unused in kept.GetFiles().Where(image => now - image.LastWriteTimeUtc > KeptUnused)) unused.Delete();
@@ -115,7 +120,7 @@ internal sealed partial class Precompiler
         _images, $"{Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(assembly)))}-{Environment.Version}-{_architecture}.dll");
 
     /// <summary>An image gets its name when it is whole, since another run may be at work too.</summary>
-    private async Task CompileAsync(string assembly, string image, TextWriter output, CancellationToken stop)
+    private async Task CompileOneAsync(string assembly, string image, TextWriter output, CancellationToken stop)
     {
         var work = Directory.CreateTempSubdirectory("activeactive-image-").FullName;
         var (compiled, arrived) = (Path.Combine(work, Path.GetFileName(assembly)), $"{image}.{Environment.ProcessId}");

@@ -43,13 +43,15 @@ internal sealed class PublishedPrograms : IDisposable
     /// <summary>Precompiles the application's programs. They run without that too, so a failure is only told.</summary>
     public async Task PrecompileAsync(string project, DeploymentTarget target, TextWriter output, CancellationToken stop)
     {
+        // Also when they stay empty, since the Dockerfile copies them.
+        var programs = new[] { Silo, Front }.Where(name => Directory.Exists(Path.Combine(_folder, name)))
+            .ToDictionary(name => name, name => Directory.CreateDirectory(Path.Combine(_folder, "Precompiled", name)).FullName);
         try
         {
             // Three hosts build their own images, and the other targets run those of this machine.
             var architecture = target == DeploymentTarget.ThreeHosts ? Architecture.X64 : RuntimeInformation.OSArchitecture;
             var compiler = await Precompiler.FetchAsync(project, architecture, stop);
-            foreach (var program in new[] { Silo, Front }.Select(name => Path.Combine(_folder, name)).Where(Directory.Exists))
-                await compiler.CompileAsync(program, output, stop);
+            foreach (var (name, images) in programs) await compiler.CompileAsync(Path.Combine(_folder, name), images, output, stop);
         }
         catch (WorldException error)
         {

@@ -69,9 +69,16 @@ internal static partial class Templates
         return string.Join("\n\n", [.. others.Select(s => s.TrimEnd()), StageOf("silo", "Silo", deployment.SiloProgram), .. front]) + "\n";
 
         string StageOf(string name, string folder, string assembly) => silo.Replace("AS silo", $"AS {name}", StringComparison.Ordinal)
-            .Replace("programs/Silo", $"programs/{folder}", StringComparison.Ordinal)
+            .Replace("COPY programs/Silo .", CopyProgram(folder), StringComparison.Ordinal)
             .Replace("\"Silo.dll\"", DeploymentPlan.Quote(assembly), StringComparison.Ordinal);
     }
+
+    private static string CopyProgram(string folder) => $"""
+        COPY programs/{folder} .
+        # Only the processor that they were compiled for can load these.
+        COPY programs/Precompiled/{folder} /precompiled
+        RUN images=/precompiled/$(uname -m) && if [ -d "$images" ]; then cp -R "$images/." .; fi && rm -r /precompiled
+        """;
 
     [GeneratedRegex(@"^(?<indent> +)(?<key>[A-Z][a-z]\w*?__[\w-]+|OTEL_\w+): (?<value>.*)$")]
     private static partial Regex Setting();
