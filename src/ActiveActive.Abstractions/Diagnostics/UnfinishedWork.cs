@@ -5,9 +5,6 @@ namespace ActiveActive;
 /// <summary>What a silo's graceful stop could not finish. The host puts it into its log and its exit code. Thread-safe.</summary>
 internal sealed class UnfinishedWork
 {
-    /// <summary>The first stage of a silo's lifecycle that stops after Orleans has deactivated its grains.</summary>
-    public const int AfterGrains = ServiceLifecycleStage.BecomeActive - 2;
-
     private readonly ConcurrentQueue<string> _parts = [];
 
     public bool IsEmpty => _parts.IsEmpty;

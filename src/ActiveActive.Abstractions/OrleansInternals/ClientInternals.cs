@@ -55,9 +55,9 @@ internal static class ClientInternals
     public static void StopSending(IServiceProvider client, SiloAddress gateway) =>
         Mask.Invoke(client.GetRequiredService(Mask.DeclaringType!), [gateway]);
 
-    /// <summary>How many unanswered calls were sent through a silo.</summary>
-    public static int CountCalls(IServiceProvider client, SiloAddress gateway) => OpenCalls(client.GetRequiredService(Runtime)).Values
-        .Cast<object>().Count(call => gateway.Endpoint.Equals(GatewayOfCall(call)?.Endpoint));
+    /// <summary>Its unanswered calls, each with the gateway that it was sent through.</summary>
+    public static IEnumerable<OpenCall> OpenCallsOf(IServiceProvider client) =>
+        OpenCalls(client.GetRequiredService(Runtime)).Values.Cast<object>().Select(call => new OpenCall(call, GatewayOfCall(call)));
 
     /// <summary>A client's table of observers.</summary>
     public static object ObserversOf(IServiceProvider client) => Observers.GetValue(client.GetRequiredService(Runtime))!;

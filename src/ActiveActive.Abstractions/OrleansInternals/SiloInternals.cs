@@ -27,6 +27,9 @@ internal static class SiloInternals
     public static Func<object, IRingRange?> RangeOfService =>
         field ??= Getter<IRingRange?>(TypeOf("Runtime", "Runtime.GrainService"), "RingRange");
 
+    /// <summary>The locator of Orleans' default directory, whose entries end with the silo that has them.</summary>
+    public static Type DefaultLocator => field ??= TypeOf("Runtime", "Runtime.GrainDirectory.DhtGrainLocator");
+
     private static Type Invoker => field ??= TypeOf("Core", "Runtime.GrainMethodInvoker");
 
     private static Func<object, ushort> VersionOfInvoker => field ??= Getter<ushort>(Invoker, "message", "InterfaceVersion");
@@ -123,9 +126,9 @@ internal static class SiloInternals
     public static Func<GrainId, IGrainContext?> ActivationsOf(IServiceProvider silo) =>
         FindTarget.CreateDelegate<Func<GrainId, IGrainContext?>>(silo.GetRequiredService(FindTarget.DeclaringType!));
 
-    /// <summary>How many unanswered grain calls were sent to another silo, wherever that has passed them on to.</summary>
-    public static int CountCalls(IServiceProvider silo, SiloAddress to) =>
-        OpenCalls(silo.GetRequiredService(Caller)).Values.Cast<object>().Count(call => to.Equals(SiloOfCall(call)) && !IsSystemCall(call));
+    /// <summary>Its unanswered grain calls.</summary>
+    public static IEnumerable<OpenCall> OpenCallsOf(IServiceProvider silo) => OpenCalls(silo.GetRequiredService(Caller)).Values
+        .Cast<object>().Where(call => !IsSystemCall(call)).Select(call => new OpenCall(call, SiloOfCall(call)));
 
     /// <summary>Makes references of a generated class.</summary>
     public static Func<GrainReferenceShared, IdSpan, GrainReference> FactoryOf(Type proxy)

@@ -1,3 +1,5 @@
+using Orleans.Concurrency;
+
 namespace ActiveActive;
 
 /// <summary>What a stopping silo asks the gateways and front ends that are connected to it.</summary>
@@ -5,11 +7,13 @@ namespace ActiveActive;
 [Alias("aa.IOpenCalls")]
 internal interface IOpenCalls : IGrainExtension
 {
-    /// <summary>Makes the client send its calls through other silos for now, and keep this connection for answers.</summary>
+    /// <summary>
+    /// Makes the client send its calls through other silos for now, and keep this connection for answers. See <see cref="CallerDrain"/>.
+    /// </summary>
     /// <param name="silo">The one that stops.</param>
     /// <param name="gateway">Its address for clients.</param>
     /// <param name="active">The silos of the site that Orleans still takes for active. Some may be stopping too.</param>
-    [Alias("Drain")]
+    [Alias("Drain"), AlwaysInterleave]
     Task<OpenCallCount> DrainAsync(SiloAddress silo, SiloAddress gateway, SiloAddress[] active);
 }
 

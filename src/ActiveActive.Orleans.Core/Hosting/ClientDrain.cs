@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
-using Microsoft.Extensions.Options;
 using Orleans.Services;
 
 namespace ActiveActive.Silo;
@@ -10,7 +9,7 @@ namespace ActiveActive.Silo;
 /// waits only for those that run here. It would lose a call that is still being placed, and the answer of a silo that has just joined.
 /// </summary>
 internal sealed partial class ClientDrain(
-    IServiceProvider services, IOptions<HostOptions> host, TimeProvider time, ILogger<ClientDrain> logger)
+    IServiceProvider services, SiloStop stop, TimeProvider time, ILogger<ClientDrain> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>A client forgets what it was told if it still finds the silo among the members one refresh period later.</summary>
@@ -22,8 +21,6 @@ internal sealed partial class ClientDrain(
 
     private ISiloStatusOracle Silos => field ??= services.GetRequiredService<ISiloStatusOracle>();
 
-    private TimeSpan Whole => host.Value.ShutdownTimeout is { Ticks: > 0 } limit ? limit : TimeSpan.MaxValue;
-
     /// <summary>Those that can answer, which takes an active silo.</summary>
     private IEnumerable<GrainId> Clients => Silos.GetActiveSilos().Length > 0
         ? GatewayInternals.ConnectedClients(services).Where(client => ClientIds.HasOpenCalls(client) && !_silent.ContainsKey(client))
@@ -34,31 +31,31 @@ internal sealed partial class ClientDrain(
 
     public void Participate(ISiloLifecycle observer)
     {
-        // Not in the stage in which strong state replaces the locators too.
-        observer.Subscribe(nameof(ClientDrain), ServiceLifecycleStage.Active + 1, _ => Task.CompletedTask, BeginAsync);
-        observer.Subscribe(nameof(ClientDrain), UnfinishedWork.AfterGrains, _ => Task.CompletedTask, EndAsync);
+        stop.Join(observer);
+        stop.On(StopPhase.Announcement, BeginAsync);
+        stop.On(StopPhase.Callers, (share, token) => Task.WhenAll(Clients.Select(client => OutlastCallsAsync(client, share, token))));
     }
 
     /// <summary>
     /// A client that misses the silo among the members before it is told closes the connection, with its calls unanswered. Orleans tells it
     /// too, but does not wait until it has heard.
     /// </summary>
-    private async Task BeginAsync(CancellationToken cancellationToken)
+    private async Task BeginAsync(TimeSpan share, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested) return;
         ConnectedClientLocator.Install(services);
-        RemindAsync(cancellationToken).Ignore();
+        RemindAsync(share, cancellationToken).Ignore();
         await Task.WhenAll(Clients.Select(AnnounceAsync)).ConfigureAwait(false);
 
         async Task AnnounceAsync(GrainId client)
         {
             // With no silo to pass them on to, Orleans would reject the calls that have yet to begin.
-            if (await TellAsync(client, cancellationToken).ConfigureAwait(false) is { IsOfSite: true })
-                await OutlastCallsAsync(client, cancellationToken).ConfigureAwait(false);
+            if (await TellAsync(client, share, cancellationToken).ConfigureAwait(false) is { IsOfSite: true })
+                await OutlastCallsAsync(client, share, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async Task RemindAsync(CancellationToken cancellationToken)
+    private async Task RemindAsync(TimeSpan share, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -66,36 +63,33 @@ internal sealed partial class ClientDrain(
             if (Silos.CurrentStatus != SiloStatus.Active || cancellationToken.IsCancellationRequested) return;
 
             // A client that is silent must not make the others forget.
-            foreach (var client in Clients) TellAsync(client, cancellationToken).Ignore();
+            foreach (var client in Clients) TellAsync(client, share, cancellationToken).Ignore();
         }
     }
 
-    private Task EndAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(Clients.Select(client => OutlastCallsAsync(client, cancellationToken)));
-
-    private async Task OutlastCallsAsync(GrainId client, CancellationToken cancellationToken)
+    private async Task OutlastCallsAsync(GrainId client, TimeSpan share, CancellationToken cancellationToken)
     {
-        // A long poll must leave time for the other steps.
-        var (began, patience) = (time.GetTimestamp(), Whole / 3);
+        var isLogged = false;
+        await CallerDrain.AskAsync(AskAsync, share, time).ConfigureAwait(false);
 
-        // A call that was waiting to be written during one look is counted in the next.
-        for (var (quiet, isLogged) = (0, false); quiet < 2 && time.GetElapsedTime(began) < patience;)
+        async Task<long?> AskAsync()
         {
-            if (await TellAsync(client, cancellationToken).ConfigureAwait(false) is not { Calls: var calls }) return;
-            if (calls > 0 && !isLogged) LogWaiting(logger, patience, calls, client);
-            (quiet, isLogged) = calls > 0 ? (0, true) : (quiet + 1, isLogged);
+            var calls = (await TellAsync(client, share, cancellationToken).ConfigureAwait(false))?.Calls;
+            if (calls > 0 && !isLogged) LogWaiting(logger, share, calls.Value, client);
+            isLogged |= calls > 0;
+            return calls;
         }
     }
 
-    /// <returns>Its open calls, after at least one <see cref="LookEvery"/>; null if it is not waited for.</returns>
-    private async Task<OpenCallCount?> TellAsync(GrainId client, CancellationToken cancellationToken)
+    /// <returns>Its open calls; null if it has gone, or is silent for a third of the share.</returns>
+    private async Task<OpenCallCount?> TellAsync(GrainId client, TimeSpan share, CancellationToken cancellationToken)
     {
         if (!MayWait()) return null;
         var (silos, began) = (services.GetRequiredService<SiloServices<IClientDrainService>>(), time.GetTimestamp());
         var calls = silos.At(silos.Self).DrainAsync(client);
         calls.Ignore();
         do await Task.Delay(LookEvery, time, CancellationToken.None).ConfigureAwait(false);
-        while (!calls.IsCompleted && time.GetElapsedTime(began) < Whole / 10 && MayWait());
+        while (!calls.IsCompleted && time.GetElapsedTime(began) < share / 3 && MayWait());
 
         if (calls.IsCompletedSuccessfully) return await calls.ConfigureAwait(false);
         if (MayWait() && _silent.TryAdd(client, true))

@@ -118,7 +118,12 @@ internal static class SiloSetup
             settings.Site, settings.Silo.Name, memory.Others, memory.World.Links, provider.GetRequiredService<HandlerRegistry>(),
             provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<IOptions<SiteLinkOptions>>().Value,
             provider.GetRequiredService<ILogger<VolatileLink>>()));
-        services.AddHostedService(provider => provider.GetRequiredService<VolatileLink>());
+        services.AddHostedService(provider =>
+        {
+            var link = provider.GetRequiredService<VolatileLink>();
+            provider.GetRequiredService<SiloStop>().On(StopPhase.Link, link.DrainAsync);
+            return link;
+        });
         services.Replace(ServiceDescriptor.Singleton<ISiteLink>(provider => provider.GetRequiredService<VolatileLink>()));
     }
 
@@ -150,6 +155,7 @@ internal static class SiloSetup
         Views.StateViews.AddTo(silo.Services);
         SiteCheckup.AddTo(silo);
         ClientDrain.AddTo(silo);
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, RequestDrain>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, HookCheck>();
         if (settings.Arbiter.Kind.Length > 0) PeerSubscribers.AddTo(silo.Services);
         if (settings.Arbiter.Kind.Length > 0) SharingAgreement.AddTo(silo.Services);

@@ -73,7 +73,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private async Task<TimeSpan?> AttemptAsync()
     {
         // A handover waits for it, so that the next holder knows whether the event has arrived.
-        stream.Activation.Running++;
+        var running = stream.Activation.BeginCall("a delivery");
         try
         {
             var pause = await StepAsync();
@@ -86,7 +86,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         }
         finally
         {
-            stream.Activation.Running--;
+            stream.Activation.EndCall(running);
             stream.OnProgress();
         }
     }

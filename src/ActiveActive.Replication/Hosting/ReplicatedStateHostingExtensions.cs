@@ -49,6 +49,7 @@ public static class ReplicatedStateHostingExtensions
         services.AddSingleton<IGrainPropertiesProvider, ClassFormatProperty>();
         services.AddSiteLinkHandler<ClassFormatHandler>(ClassFormatHandler.Name);
         builder.AddIncomingGrainCallFilter<RememberedStateFilter>();
+        SiloStop.AddTo(services);
         services.AddSingleton<ReplicationRuntime>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ReplicationRuntime>());
         services.TryAddSingleton(StateCodec.Of);

@@ -37,6 +37,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
     private Task _keeping = Task.CompletedTask;
     private Task _agreeing = Task.CompletedTask;
     private Task _auditing = Task.CompletedTask;
+    private readonly SiloStop _stop;
     private long _clockWarnedAt;
 
     public ReplicationRuntime(
@@ -46,6 +47,7 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         ILoggerFactory loggers)
     {
         _options = options.Value;
+        _stop = services.GetRequiredService<SiloStop>();
         Stopping = _stopping.Token;
         (Site, _link, _membership, Silo, Grains, Time, Metrics, _loggers) =
             (site.Site, new Lazy<ISiteLink>(services.GetRequiredService<ISiteLink>), membership, silo.SiloAddress, grains, time, metrics,
@@ -169,7 +171,8 @@ internal sealed partial class ReplicationRuntime : ILifecycleParticipant<ISiloLi
         // Again once it is joining: from then on, a move to a store that it lacks waits for it.
         lifecycle.Subscribe(nameof(LayoutNotes), ServiceLifecycleStage.ApplicationServices, RequireLayoutAsync);
         lifecycle.Subscribe(nameof(RelayAgent), ServiceLifecycleStage.Active, _ => StartAsync(), _ => StopAsync());
-        lifecycle.Subscribe(nameof(LastShipment), UnfinishedWork.AfterGrains, _ => Task.CompletedTask, Relay.FinishAsync);
+        _stop.Join(lifecycle);
+        _stop.On(StopPhase.Shipment, (_, cancellationToken) => Relay.FinishAsync(cancellationToken));
     }
 
     /// <summary>True at most once a minute: a wrong clock stamps every write of its site.</summary>

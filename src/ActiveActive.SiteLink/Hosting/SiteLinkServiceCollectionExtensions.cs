@@ -33,6 +33,7 @@ public static class SiteLinkServiceCollectionExtensions
         services.AddOptions<SiteLinkOptions>().Configure(options => Bind(section, options)).Configure(identity).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<SiteLinkOptions>, SiteLinkOptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
+        SiloStop.AddTo(services);
         services.TryAddSingleton<SiteLinkDiagnostics>();
         services.TryAddSingleton<SiteLinkMetrics>();
         services.TryAddSingleton<SiteLinkFaults>();

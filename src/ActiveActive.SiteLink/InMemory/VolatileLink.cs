@@ -74,17 +74,20 @@ internal sealed partial class VolatileLink(
         return Task.CompletedTask;
     }
 
-    async Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
+    public async Task DrainAsync(TimeSpan share, CancellationToken cancellationToken)
     {
         links.Remove(this);
         OnVisitEnded();
-        await _drained.Task.WaitAsync(options.DrainTimeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var limit = share < options.DrainTimeout ? share : options.DrainTimeout;
+        await _drained.Task.WaitAsync(limit, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _gone.CancelAsync().ConfigureAwait(false);
     }
 
     public void Dispose() => _gone.Cancel();
 
     Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

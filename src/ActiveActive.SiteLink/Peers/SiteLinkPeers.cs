@@ -6,11 +6,10 @@ namespace ActiveActive.SiteLink;
 internal sealed class SiteLinkPeers : ISiteLink, IHostedLifecycleService
 {
     private readonly Dictionary<SiteId, SiteLinkPeer> _peers = [];
-    private readonly LinkEndpoint _endpoint;
 
-    public SiteLinkPeers(LinkContext context, LinkEndpoint endpoint)
+    public SiteLinkPeers(LinkContext context, LinkEndpoint endpoint, SiloStop stop)
     {
-        _endpoint = endpoint;
+        stop.On(StopPhase.Link, endpoint.StopAsync);
         IsEnabled = context.Options.ListenUrl.Length > 0;
         if (!IsEnabled) return;
         Site = SiteId.Parse(context.Options.Site);
@@ -43,8 +42,7 @@ internal sealed class SiteLinkPeers : ISiteLink, IHostedLifecycleService
         return Task.CompletedTask;
     }
 
-    // Runs before anything else stops, so the other sites' calls in flight still find their handlers.
-    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => _endpoint.StopAsync(cancellationToken);
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     Task IHostedService.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

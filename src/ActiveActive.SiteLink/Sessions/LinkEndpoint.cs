@@ -66,7 +66,7 @@ internal sealed partial class LinkEndpoint : IDisposable
     }
 
     /// <summary>Sends every caller a go-away and waits until they disconnect or time runs out; then ends the remaining sessions.</summary>
-    public async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(TimeSpan share, CancellationToken cancellationToken)
     {
         var emptied = _emptied = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _stopping = true;
@@ -74,7 +74,8 @@ internal sealed partial class LinkEndpoint : IDisposable
         if (!_sessions.IsEmpty)
         {
             using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var late = Task.Delay(_context.Options.DrainTimeout, _context.Time, enough.Token);
+            var limit = share < _context.Options.DrainTimeout ? share : _context.Options.DrainTimeout;
+            var late = Task.Delay(limit, _context.Time, enough.Token);
             await Task.WhenAny(emptied.Task, late, WhenIdleAsync(enough.Token)).ConfigureAwait(false);
             await enough.CancelAsync().ConfigureAwait(false);
         }

@@ -95,7 +95,7 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         });
         await busy.WaitAsync();
 
-        await Task.WhenAll(sites.HandOverAsync(), later, running);
+        await Task.WhenAll(sites.WithoutLullAsync(sites.HandOverAsync), later, running);
 
         Assert.Equal("1", await owner.Grains.Script<MovedIn>(_key).ReadAsync(g => g.Sheet.State.Count));
         Assert.Equal("1", await owner.Grains.Script<Owned>(_key).ReadAsync(g => g.Sheet.Value.Count));
@@ -121,7 +121,7 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         });
         await waiting.WaitAsync();
 
-        await sites.HandOverAsync();
+        await sites.WithoutLullAsync(sites.HandOverAsync);
 
         Assert.Equal(["1", "2"], await Task.WhenAll(later, leaving));
     }
@@ -217,7 +217,7 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
             return goOn.Task;
         });
         await waits.WaitAsync();
-        var handOver = sites.HandOverAsync();
+        var handOver = sites.WithoutLullAsync(sites.HandOverAsync);
         await begun.WaitAsync();
         return (call, handOver);
     }

@@ -40,7 +40,7 @@ public sealed class WaitingCallTests(SharedSites shared) : IClassFixture<SharedS
         await busy.WaitAsync();
         await SendAsync(sites.A, 100);
 
-        await Task.WhenAll(first, sites.A.StopAsync());
+        await Task.WhenAll(first, sites.WithoutLullAsync(() => sites.A.StopAsync()));
 
         await ExpectAsync(100);
     }

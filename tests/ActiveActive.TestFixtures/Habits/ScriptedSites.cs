@@ -104,6 +104,26 @@ public sealed class ScriptedSites : IAsyncLifetime
         });
     }
 
+    /// <summary>Makes a move deactivate the grains although a call is running, as when that call has only just begun.</summary>
+    internal async Task WithoutLullAsync(Func<Task> begin)
+    {
+        StrongStateRuntime[] silos = [.. new[] { A, B }.Select(site => site.Services.GetRequiredService<StrongStateRuntime>())];
+        var move = begin();
+        await Until.TrueAsync("the move to look for a lull", () => move.IsCompleted || Array.Exists(silos, EndLull));
+        await move;
+
+        static bool EndLull(StrongStateRuntime silo)
+        {
+            lock (silo.Engine.Gate)
+            {
+                var group = silo.Activations[new(0)].Admission;
+                var isLooking = group.Lull is not null;
+                group.Lull = null;
+                return isLooking;
+            }
+        }
+    }
+
     /// <summary>Hands the group to the site that does not own it.</summary>
     internal async Task HandOverAsync()
     {

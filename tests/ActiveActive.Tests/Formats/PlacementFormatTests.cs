@@ -49,6 +49,19 @@ public sealed class PlacementFormatTests
     }
 
     [Fact]
+    public void Session_OfASiloThatStops_IsAsCaptured()
+    {
+        var session = new SessionRecord("n1", 12, false) { IsStopping = true };
+
+        Capture.Holds(
+            "arbiter-session-stopping", 1, OwnershipRecords.Encode(session), bytes => OwnershipRecords.DecodeSession(bytes), session);
+    }
+
+    [Fact]
+    public void RequestForALull_ToAGuest_IsAsCaptured() =>
+        Holds("lull-request", new LullRequest(new(1), TimeSpan.FromSeconds(15), IsOptional: true), read => $"{read}");
+
+    [Fact]
     public void Answer_ToAGuest_IsAsCaptured() => Holds(
         "guest-answer", new RecordAnswer(new(8, "state"u8.ToArray()), [new(1, default)]),
         read => $"{read.Record.ETag} {read.Receipts.Single().Group}");

@@ -192,6 +192,21 @@ public sealed class AdmissionTests
         Assert.False(departure.Releases(Leaving, isQuiet: false));
     }
 
+    [Fact]
+    public void Departure_OnlyGrainsThatMayStayAreSlow_IsDoneOnceTheResidentsHaveLeft()
+    {
+        var placed = new GroupAdmission(Group, Patience) { Residents = _group };
+        Assert.True(placed.TryActivate(_silo.Ownership, Other, _silo.Now));
+        Assert.True(_group.TryBeginTick());
+        var departure = new Departure([_group, placed], Since, _silo.Now, Patience) { MayStay = placed };
+        departure.OnAskedAll(_silo.Now);
+        Assert.Equal(DepartureStep.GoOn, Look(departure, 300));
+
+        _group.OnEnded();
+
+        Assert.Equal(DepartureStep.Done, Look(departure, 0));
+    }
+
     private static Protocol.Arbiter.ArbiterRegister WithPeer()
     {
         var arbiter = NewArbiter();

@@ -43,6 +43,7 @@ internal readonly record struct ArrivedCall(
 
     public CallFacts ReadFacts() => new(Context.TargetId, Caller)
     {
+        Method = Request.GetMethodName(),
         WorkBegan = Caller == Caller.Nobody ? null : WorkAge.Of(Request),
         IsOfProtocol = TransactionCalls.IsOfProtocol(Request),
         IsToParticipant = Request.GetTarget() is ITransactionParticipant,

@@ -22,28 +22,28 @@ internal sealed class StrongIncomingFilter(
         if (context.Request is not IRequest request) return TickAsync(context, activation);
         if (request.GetTarget() is ISiteExtension) return context.Invoke();
         // Most calls need no decision, and the state machines below would cost more than many of them do.
-        var isOpen = activation is { Group.IsLeaving: false, IsInDoubt: false, IsReady: true };
+        var isOpen = activation is { Group.ServesAll: true, IsInDoubt: false, IsReady: true };
         if (!isOpen || activation.Cycles is not null || ArrivedCall.IsMarked)
             return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request, isOpen);
         crossings.Count(CallSource.Of(context), context.TargetId, hasCrossed: false);
-        var call = context.Invoke();
-        return call.IsCompleted ? call : CountAsync(call, activation);
+        return CountAsync(context, activation, request.GetMethodName());
     }
 
     /// <summary>A client cancels a call by its message's id, which only this activation knows. Orleans' interface is internal.</summary>
     private static bool IsCancellation(IInvokable request) =>
         request.GetTarget() is IGrainContext && request.GetInterfaceType() == SiloInternals.CallCancellation;
 
-    private static async Task CountAsync(Task call, StrongActivation activation)
+    /// <summary>From before the call's first line, since it may be slow without awaiting anything.</summary>
+    private static async Task CountAsync(IIncomingGrainCallContext context, StrongActivation activation, string method)
     {
-        activation.Running++;
+        var running = activation.BeginCall(method);
         try
         {
-            await call;
+            await context.Invoke();
         }
         finally
         {
-            activation.Running--;
+            activation.EndCall(running);
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class StrongIncomingFilter(
     private static async Task TickAsync(IIncomingGrainCallContext context, StrongActivation activation)
     {
         if (activation.Lease is not { } lease) await context.Invoke();
-        else if (await lease.WhenValidAsync()) await RunAsync(context, activation, isAwaited: !activation.Group.IsLeaving);
+        else if (await lease.WhenValidAsync()) await RunAsync(context, activation, "a timer", isAwaited: !activation.Group.IsLeaving);
         else context.Result = null;
     }
 
@@ -68,7 +68,8 @@ internal sealed class StrongIncomingFilter(
         var ruling = isOpen && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside or RulingKind.Forward)
             crossings.Count(call.Sender, context.TargetId, hasCrossed: ruling == RulingKind.Forward);
-        if (ruling is RulingKind.Serve or RulingKind.ServeAside) await RunAsync(context, activation, isAwaited: ruling == RulingKind.Serve);
+        if (ruling is RulingKind.Serve or RulingKind.ServeAside)
+            await RunAsync(context, activation, request.GetMethodName(), isAwaited: ruling == RulingKind.Serve);
     }
 
     /// <returns>The last ruling. Unless that serves the call, it has been dealt with.</returns>
@@ -132,9 +133,9 @@ internal sealed class StrongIncomingFilter(
         }
     }
 
-    private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, bool isAwaited)
+    private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, string method, bool isAwaited)
     {
         using var turn = activation.Cycles is { } cycles ? new CallCycles.Turn(cycles) : null;
-        await (isAwaited ? CountAsync(context.Invoke(), activation) : context.Invoke());
+        await (isAwaited ? CountAsync(context, activation, method) : context.Invoke());
     }
 }

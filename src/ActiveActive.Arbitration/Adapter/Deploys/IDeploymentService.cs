@@ -19,9 +19,7 @@ internal interface IDeploymentService : IGrainService
     [Alias("Call"), ResponseTimeout("01:00:00")]
     Task<byte[]> CallAsync(SiteId from, [Immutable] byte[] payload, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// When a silo has stopped, Orleans fails the calls that were sent to it, even if they run elsewhere by then. So it waits for them.
-    /// </summary>
+    /// <summary>A silo's part in a <see cref="CallerDrain"/>.</summary>
     /// <param name="stopping">A silo that has no grains left.</param>
     /// <param name="forgets">Whether to drop the cached addresses that would send it more.</param>
     [Alias("CountCalls")]
@@ -40,11 +38,12 @@ internal sealed class DeploymentService(GrainId id, Silo silo, ILoggerFactory lo
                 .AnswerAsync(new(from, "", payload) { CancelledByCaller = cancellationToken }, cancellationToken),
             cancellationToken);
 
-    public Task<int> CountCallsAsync(SiloAddress stopping, bool forgets) => Task.Run(() =>
+    public Task<int> CountCallsAsync(SiloAddress stopping, bool forgets) => Task.Run(async () =>
     {
         foreach (var cache in forgets ? SiloInternals.AddressCaches(services).Cast<IGrainDirectoryCache>() : [])
             foreach (var (address, _) in cache.KeyValues)
                 if (stopping.Equals(address.SiloAddress)) cache.Remove(address);
-        return SiloInternals.CountCalls(services, stopping);
+        var time = services.GetRequiredService<TimeProvider>();
+        return (int)await CallerDrain.AnswerAsync(() => SiloInternals.OpenCallsOf(services), stopping.Equals, time);
     });
 }

@@ -40,6 +40,30 @@ internal sealed class Deactivations
     /// <summary>The grains that could not save: they were cut off, or their hold ended first.</summary>
     public List<GrainId> Unsaved { get; } = [];
 
+    /// <summary>Asked under the engine's lock: whether to end, so that the groups stay for now.</summary>
+    public Func<Departure, bool>? Yields { private get; init; }
+
+    /// <summary>Called once, under the engine's lock, if <see cref="Departure.IsHeldUp"/> becomes true.</summary>
+    public Action? OnHeldUp { private get; set; }
+
+    /// <summary>Cancels the token of the grains that are still deactivating when it has ended.</summary>
+    public CancellationToken Late { private get; init; }
+
+    /// <summary>A grain that has not left; null if all have. Read it before <see cref="End"/>.</summary>
+    public GrainId? Obstacle
+    {
+        get
+        {
+            lock (_engine.Gate) return Left.Cast<GrainId?>().FirstOrDefault();
+        }
+    }
+
+    private IEnumerable<GrainId> Left =>
+        Awaited.Select(one => one.Context.GrainId).Concat(_departure.Recalled.SelectMany(roster => roster.GrainsOfGuests));
+
+    private IEnumerable<StrongActivation> Awaited =>
+        _groups.Where(group => group.Admission != _departure.MayStay).SelectMany(group => group.Active);
+
     private IEnumerable<StrongActivation> Active => _groups.SelectMany(group => group.Active);
 
     /// <param name="reason">What the grains are told.</param>
@@ -49,7 +73,7 @@ internal sealed class Deactivations
     public async Task<bool> RunAsync(DeactivationReason reason, Func<int> atOnce, CancellationToken stop)
     {
         // Not disposed of: grains that are still deactivating have its token.
-        var late = new CancellationTokenSource();
+        var late = CancellationTokenSource.CreateLinkedTokenSource(Late);
         DepartureStep step;
         while ((step = Look()) == DepartureStep.GoOn && !stop.IsCancellationRequested)
         {
@@ -63,10 +87,16 @@ internal sealed class Deactivations
         if (step == DepartureStep.Stay) return false;
 
         // The end of their hold deactivates them.
-        lock (_engine.Gate)
-            Unsaved.AddRange(Active.Select(one => one.Context.GrainId).Concat(_departure.Recalled.SelectMany(one => one.GrainsOfGuests)));
+        lock (_engine.Gate) Unsaved.AddRange(Left);
         if (step != DepartureStep.Done) late.CancelAsync().Ignore();
         return true;
+    }
+
+    /// <summary>Lets no later departure wait for the grains that were cut off, or count them again.</summary>
+    public void Abandon()
+    {
+        lock (_engine.Gate)
+            foreach (var activation in Awaited.ToArray()) activation.Group.Remove(activation);
     }
 
     /// <summary>Ends the departure. If a group has stayed, its relays make way for the grains again.</summary>
@@ -87,6 +117,7 @@ internal sealed class Deactivations
         lock (_engine.Gate)
         {
             _begun.RemoveWhere(HasGone);
+            if (_next.Count == 0) _departure.OnAskedAll(_engine.Now);
 
             // Those that were activated again come last: more of the others may call them.
             if (_next.Count == 0) _next = new(Active.Where(activation => !_begun.Contains(activation)));
@@ -95,8 +126,7 @@ internal sealed class Deactivations
             if (_departure.IsOfGuest && _groups[0].Sublease.Machine is var sublease)
             {
                 sublease.Waiting = [];
-                if (sublease.Recall is not { } recall || recall.RecalledSince != _departure.Since
-                    || _groups[0].Admission.IsStopping || _engine.Now >= sublease.KeptUntil)
+                if (sublease.Recall is not { } recall || recall.RecalledSince != _departure.Since || _engine.Now >= sublease.KeptUntil)
                     return DepartureStep.Stay;
                 waiting = (sublease.Waiting = [.. waiting]).Concat(recall.Waiting);
             }
@@ -108,7 +138,13 @@ internal sealed class Deactivations
             if (step == DepartureStep.Done) Unsaved.AddRange(_remaining.Where(HasLostItsLease).Select(one => one.Context.GrainId));
             if (_departure.Version != before)
                 foreach (var group in _groups) group.Wake();
-            return step;
+            if (_departure.IsHeldUp)
+            {
+                OnHeldUp?.Invoke();
+                OnHeldUp = null;
+            }
+
+            return step == DepartureStep.GoOn && Yields?.Invoke(_departure) == true ? DepartureStep.Stay : step;
         }
     }
 

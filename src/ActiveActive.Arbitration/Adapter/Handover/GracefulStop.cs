@@ -1,14 +1,13 @@
+using System.Collections.Concurrent;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The steps in which a stopping silo finishes its work and gives up its groups (S12). Each goes on while it makes progress; what is left
-/// is <see cref="UnfinishedWork"/>. Thread-safe.
+/// Strong state's steps in a <see cref="SiloStop"/> (S12). Each goes on while it makes progress; what is left is
+/// <see cref="UnfinishedWork"/>. Thread-safe.
 /// </summary>
 internal sealed partial class GracefulStop(
     OwnershipEngine engine, GroupHandOvers handOvers, HolderLink holders, IServiceProvider services, ILogger logger)
@@ -18,12 +17,13 @@ internal sealed partial class GracefulStop(
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
 
-    private volatile Task? _leaving;
+    private readonly ConcurrentQueue<HeldGroup> _followed = [];
+    private volatile bool _hasBegun;
     private volatile bool _hasLeft;
     private volatile bool _isOver;
     private int _passing;
 
-    public bool HasBegun => _leaving is not null;
+    public bool HasBegun => _hasBegun;
 
     /// <summary>Whether it has handed over what it could.</summary>
     public bool HasLeft => _hasLeft;
@@ -34,13 +34,6 @@ internal sealed partial class GracefulStop(
     private OneWayCalls OneWay => field ??= services.GetRequiredService<OneWayCalls>();
 
     private UnfinishedWork? Unfinished => services.GetService<UnfinishedWork>();
-
-    private TimeSpan Whole => services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout is { Ticks: > 0 } limit
-        ? limit
-        : TimeSpan.MaxValue;
-
-    /// <summary>One step that is stuck must leave time for the others.</summary>
-    private TimeSpan Patience => Whole / 2 < engine.Options.DeactivationTimeout ? Whole / 2 : engine.Options.DeactivationTimeout;
 
     /// <summary>Counts a call that is on its way through this silo, until the result is disposed of.</summary>
     public Passing Pass()
@@ -56,42 +49,67 @@ internal sealed partial class GracefulStop(
         change.ContinueWith(_ => passing.Dispose(), TaskScheduler.Default).Ignore();
     }
 
-    /// <summary>Runs once, while Orleans still activates grains. Others take over after the lease what it does not hand over.</summary>
-    public Task LeaveAsync(CancellationToken cancellationToken) => _leaving ??= RunAsync(cancellationToken);
-
-    /// <summary>Runs when Orleans has deactivated all other grains, which may have made calls.</summary>
-    public async Task EndAsync(CancellationToken cancellationToken)
+    public void TakePartIn(SiloStop stop)
     {
-        await WaitAsync(() => OneWay.Count + engine.Pacer.Waiting, engine.Options.ServingWait, cancellationToken).ConfigureAwait(false);
-        if (HasBegun) await Task.WhenAll(services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos()
-            .Select(silo => OutlastCallsAsync(silo, cancellationToken))).ConfigureAwait(false);
-        _isOver = true;
-        if (HasBegun) Unfinished?.Add("one-way calls that were not passed on", OneWay.Count);
+        stop.On(StopPhase.Workers, FlushWorkersAsync);
+        stop.On(StopPhase.Grains, LeaveGroupsAsync);
+        stop.On(StopPhase.QueuedCalls, (_, cancellationToken) => PassCallsOnAsync(cancellationToken));
+        stop.On(StopPhase.Announcement, (_, _) =>
+        {
+            StoppingLocator.Install(services);
+            return Task.CompletedTask;
+        });
+        stop.On(StopPhase.Callers, EndAsync);
     }
 
-    private async Task RunAsync(CancellationToken cancellationToken)
+    /// <inheritdoc cref="SiloStop.HasSuccessor"/>
+    public async Task<bool> HasSuccessorAsync()
     {
-        // Nobody sees how a worker gets on with its queue. But it holds up no caller either: the groups are still served.
-        var workers = services.GetRequiredService<StatelessWorkers>().Deactivate(engine.Pacer, cancellationToken);
-        await WaitAsync(workers, Whole / 3, cancellationToken).ConfigureAwait(false);
-        Unfinished?.Add("stateless workers that did not deactivate in time to flush", workers());
+        // A silo that has just joined is not known until the arbiter is read.
+        if (!HasOtherSilos()) await engine.Locator.RefreshAsync().ConfigureAwait(false);
+        return HasOtherSilos();
 
+        bool HasOtherSilos()
+        {
+            lock (engine.Gate) return engine.Machine.HasOtherSilos(engine.Now);
+        }
+    }
+
+    /// <summary>Nobody sees how a worker gets on with its queue. But it holds up no caller either: the groups are still served.</summary>
+    private async Task FlushWorkersAsync(TimeSpan share, CancellationToken cancellationToken)
+    {
+        _hasBegun = true;
+        var workers = services.GetRequiredService<StatelessWorkers>().Deactivate(engine.Pacer, cancellationToken);
+        await WaitAsync(workers, share, cancellationToken).ConfigureAwait(false);
+        Unfinished?.Add("stateless workers that did not deactivate in time to flush", workers());
+    }
+
+    /// <summary>Others take over after the lease what it does not hand over.</summary>
+    private async Task LeaveGroupsAsync(TimeSpan share, CancellationToken cancellationToken)
+    {
         // A deploy stops this silo as soon as its successor is ready. Unknown here, that would have all its grains recalled.
         if (handOvers.WouldRecallGuests && services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos().Length > 1)
             await engine.Locator.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        var unsaved = await handOvers.DeactivateAllAsync(Patience, cancellationToken).ConfigureAwait(false);
+        var patience = share < engine.Options.DeactivationTimeout ? share : engine.Options.DeactivationTimeout;
+        var unsaved = await handOvers
+            .DeactivateAllAsync(patience, held => FeedFarSiteAsync(() => [held], patience, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
         Unfinished?.Add("grains that did not deactivate in time to save", unsaved);
 
-        var held = await FeedFarSiteAsync(cancellationToken).ConfigureAwait(false);
+        await FeedFarSiteAsync(() => engine.Held.Values, patience, cancellationToken).ConfigureAwait(false);
         engine.Leave();
-        if (!await WaitAsync(() => engine.HasEnded ? 0 : 1, engine.Options.HandOverTimeout, cancellationToken).ConfigureAwait(false))
-            LogNotHandedOver(logger, engine.Options.HandOverTimeout);
+        var limit = share < engine.Options.HandOverTimeout ? share : engine.Options.HandOverTimeout;
+        if (!await WaitAsync(() => engine.HasEnded ? 0 : 1, limit, cancellationToken).ConfigureAwait(false))
+            LogNotHandedOver(logger, limit);
         _hasLeft = true;
 
         // Also of groups that were handed over: their next holder may be stopping too.
-        Unfinished?.Add("strong writes that the far site may lack", FarLag(held));
+        Unfinished?.Add("strong writes that the far site may lack", FarLag(_followed.Distinct()));
+    }
 
+    private async Task PassCallsOnAsync(CancellationToken cancellationToken)
+    {
         var quiet = 0;
         await WaitAsync(
             () =>
@@ -103,38 +121,51 @@ internal sealed partial class GracefulStop(
             engine.Options.ServingWait, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Any silo may turn out to be the city's last, and a cut needs all groups served. So each waits for a cut before it leaves, and until
-    /// then takes the groups of those that have had theirs.
-    /// </summary>
-    /// <returns>The holds that a far site follows.</returns>
-    private async Task<HeldGroup[]> FeedFarSiteAsync(CancellationToken cancellationToken)
+    /// <summary>Runs when Orleans has deactivated all other grains, which may have made calls.</summary>
+    private async Task EndAsync(TimeSpan share, CancellationToken cancellationToken)
     {
-        var far = engine.Options.FarSite;
-        if (far.IsNone || !engine.IsFar(far)) return [];
-
-        var patience = engine.Options.HandOverTimeout + (2 * services.GetRequiredService<FarSiteOptions>().Interval);
-        await WaitAsync(
-            () => engine.Stores.IsConnected(far) ? FarLag(engine.Held.Values) : 0, patience < Patience ? patience : Patience,
-            cancellationToken).ConfigureAwait(false);
-        lock (engine.Gate) return [.. engine.Held.Values];
+        await WaitAsync(() => OneWay.Count + engine.Pacer.Waiting, engine.Options.ServingWait, cancellationToken).ConfigureAwait(false);
+        if (HasBegun) await Task.WhenAll(services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos()
+            .Select(silo => OutlastCallsAsync(silo, share, cancellationToken))).ConfigureAwait(false);
+        _isOver = true;
+        if (HasBegun) Unfinished?.Add("one-way calls that were not passed on", OneWay.Count);
     }
 
-    /// <summary>See <see cref="IDeploymentService.CountCallsAsync"/>. A silo that does not answer is not waited for.</summary>
-    private async Task OutlastCallsAsync(SiloAddress caller, CancellationToken cancellationToken)
+    /// <summary>
+    /// Any silo may turn out to be the city's last, and a cut needs all groups served. So each waits for a cut before it gives a group
+    /// away, and until it leaves takes the groups of those that have had theirs.
+    /// </summary>
+    private async Task FeedFarSiteAsync(Func<IEnumerable<HeldGroup>> holds, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var (silos, until) = (services.GetRequiredService<SiloServices<IDeploymentService>>(), engine.Now + Patience);
+        var far = engine.Options.FarSite;
+        if (far.IsNone || !engine.IsFar(far)) return;
 
-        // A call that was being placed during one look is counted in the next.
-        for (var (quiet, forgets) = (0, true); quiet < 2 && engine.Now < until; forgets = quiet > 0)
+        var patience = engine.Options.HandOverTimeout + (2 * services.GetRequiredService<FarSiteOptions>().Interval);
+        await WaitAsync(() => engine.Stores.IsConnected(far) ? FarLag(holds()) : 0, patience < limit ? patience : limit, cancellationToken)
+            .ConfigureAwait(false);
+        lock (engine.Gate)
+            foreach (var held in holds()) _followed.Enqueue(held);
+    }
+
+    /// <summary>A silo that does not answer is not waited for.</summary>
+    private async Task OutlastCallsAsync(SiloAddress caller, TimeSpan share, CancellationToken cancellationToken)
+    {
+        var silos = services.GetRequiredService<SiloServices<IDeploymentService>>();
+        var forgets = true;
+        await CallerDrain.AskAsync(AskAsync, share, engine.Clock).ConfigureAwait(false);
+
+        async Task<long?> AskAsync()
         {
             var calls = silos.At(caller).CountCallsAsync(silos.Self, forgets);
             calls.Ignore();
             await ((Task)calls).WaitAsync(engine.Options.HandOverTimeout, engine.Clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!calls.IsCompletedSuccessfully || cancellationToken.IsCancellationRequested) return;
-            quiet = await calls.ConfigureAwait(false) == 0 ? quiet + 1 : 0;
-            await Task.Delay(LookEvery, engine.Clock, CancellationToken.None).ConfigureAwait(false);
+            if (!calls.IsCompletedSuccessfully || cancellationToken.IsCancellationRequested) return null;
+
+            // Going through all cached addresses is too much work for each question.
+            var open = await calls.ConfigureAwait(false);
+            forgets = open == 0;
+            return open;
         }
     }
 

@@ -9,9 +9,12 @@ namespace ActiveActive.Arbitration;
 internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission admission, IOwnershipSteps engine)
 {
     private readonly HashSet<StrongActivation> _active = [];
+    private readonly LinkedList<RunningCall> _ticks = [];
     private TaskCompletionSource? _changed;
 
     public GroupId Id => sublease.Id;
+
+    public MonotonicTime Now => engine.Now;
 
     public GroupSublease Sublease => sublease;
 
@@ -20,16 +23,27 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
     /// <summary>Without the lock: a departure waits for a call that has just missed its beginning.</summary>
     public bool IsLeaving => Admission.Departure is not null;
 
+    /// <summary>Without the lock, like <see cref="IsLeaving"/>.</summary>
+    public bool ServesAll => Admission is { Departure: null, Lull: null };
+
     /// <summary>The age of what its grains do now (<see cref="WorkAge"/>): all that they still do is older than their departure.</summary>
     public long WorkBegan => Admission.Departure is { } departure ? departure.Since - 1 : engine.Clock.GetUtcNow().UtcTicks;
 
     /// <summary>Read them under the engine's lock.</summary>
     public IReadOnlyCollection<StrongActivation> Active => _active;
 
+    /// <summary>Read them under the engine's lock.</summary>
+    public IEnumerable<RunningCall> RunningCalls => _active.Where(one => one.Running > 0).SelectMany(one => one.Calls).Concat(_ticks);
+
     /// <inheritdoc cref="GroupAdmission.TryActivate"/>
     public bool TryAdd(StrongActivation activation)
     {
         lock (engine.Gate) return Admission.TryActivate(engine.Machine, activation.Context.GrainId, engine.Now) && _active.Add(activation);
+    }
+
+    public StrongActivation[] Find(Func<StrongActivation, bool> which)
+    {
+        lock (engine.Gate) return [.. _active.Where(which)];
     }
 
     public void Remove(StrongActivation activation)
@@ -47,9 +61,19 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
         lock (engine.Gate) return Admission.TryBeginTick();
     }
 
-    public void EndTick()
+    /// <summary>Names the grain of a tick that has begun. It may run in any silo.</summary>
+    public LinkedListNode<RunningCall> NameTick(GrainId grain)
     {
-        lock (engine.Gate) Admission.OnEnded();
+        lock (engine.Gate) return _ticks.AddLast(new RunningCall(grain, "a reminder", engine.Now));
+    }
+
+    public void EndTick(LinkedListNode<RunningCall>? named = null)
+    {
+        lock (engine.Gate)
+        {
+            if (named is not null) _ticks.Remove(named);
+            Admission.OnEnded();
+        }
     }
 
     /// <inheritdoc cref="Departure.Releases"/>

@@ -9,11 +9,8 @@ namespace ActiveActive.Arbitration;
 /// write: running calls and transactions end, and <c>OnDeactivateAsync</c> runs. Calls wait for the new owner. Thread-safe.
 /// </summary>
 internal sealed partial class GroupHandOvers(
-    OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, IReadOnlyList<GroupActivations> placed, ILogger logger)
+    OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, IReadOnlyList<GroupActivations> placed, Lulls lulls, ILogger logger)
 {
-    /// <summary>A stopping silo with more active grains moves a few groups at a time, or all its callers would wait for the last.</summary>
-    private const int ManyGrains = 4_000;
-
     /// <summary>The group's callers wait meanwhile, for a move that need not happen now.</summary>
     private static readonly TimeSpan OptionalPatience = TimeSpan.FromSeconds(5);
 
@@ -28,8 +25,11 @@ internal sealed partial class GroupHandOvers(
 
     /// <summary>A group has one departure at a time.</summary>
     private readonly SemaphoreSlim[] _turns = [.. groups.Select(_ => new SemaphoreSlim(1))];
+
+    /// <summary>How often in a row each group has stayed after its grains had begun to deactivate. Changed in its turn.</summary>
+    private readonly int[] _failures = new int[groups.Count];
+
     private int _underWay;
-    private int _unsavedAtStop;
 
     /// <summary>Whether it holds a group for which it knows no successor in this site.</summary>
     public bool WouldRecallGuests => groups.Any(group => engine.FindHeld(group.Id) is not null && !KeepsGuests(group.Id, new(engine.Site)));
@@ -41,10 +41,17 @@ internal sealed partial class GroupHandOvers(
     {
         // A silo that has just joined is not known until the arbiter is read.
         if (TargetOf(held.Group, new(to)) is null) await engine.Locator.RefreshAsync().ConfigureAwait(false);
-        var turn = _turns[held.Group.Value].WaitAsync(held.OwnershipLost);
-        await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (turn.IsCanceled) throw new ConflictException($"group {held.Group} has just left silo {engine.Silo}: ask its new owner.");
-        await MoveAsync(held, new(to), Moving, engine.Options.DeactivationTimeout).ConfigureAwait(false);
+        var move = new Move(new(to), Moving, engine.Options.DeactivationTimeout);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.OwnershipLost);
+        try
+        {
+            if (TargetOf(held.Group, move.To) is not null) await FindLullAsync(held.Group, move, ended.Token).ConfigureAwait(false);
+            await MoveInTurnAsync(held, move).ConfigureAwait(false);
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Gives a group to the silo of this site that should have it, unless that would cut work off. Never throws.</summary>
@@ -58,47 +65,46 @@ internal sealed partial class GroupHandOvers(
     }
 
     /// <summary>Gives a group to the first of these that can take it, unless that would cut work off. Never throws.</summary>
-    public Task<bool> TryMoveAsync(GroupId group, Destination[] choices) => TryMoveAsync(group, choices, Moving);
+    public async Task<bool> TryMoveAsync(GroupId group, Destination[] choices)
+    {
+        if (engine.FindHeld(group) is not { } held || Array.Find(choices, choice => TargetOf(group, choice) is not null) is not { } to)
+            return false;
+
+        var move = Optional(group, to);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.OwnershipLost);
+        try
+        {
+            var lull = FindLullAsync(group, move, ended.Token);
+            await ((Task)lull).WaitAsync(Lull.SlowAfter / 2, engine.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // Groups are chosen one at a time, and the next need not wait for this one.
+            if (!lull.IsCompleted) engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
+            if (await lull.ConfigureAwait(false) is not { } obstacle) return await TryMoveAsync(held, move).ConfigureAwait(false);
+            PutOff(group, $"{obstacle}.");
+            return false;
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Carries out a <see cref="RenewEpoch"/>. Never throws.</summary>
     public async Task RenewEpochAsync(GroupId group)
     {
-        if (await TryMoveAsync(group, [new(engine.Site) { IsThisSilo = true }], Moving, RenewalPatience).ConfigureAwait(false))
+        if (await TryMoveNowAsync(group, new(new(engine.Site) { IsThisSilo = true }, Moving, RenewalPatience)).ConfigureAwait(false))
             LogEpochRenewed(logger, group);
     }
 
     /// <summary>Deactivates all grains of a group, and holds it anew, so that every state is loaded again. Never throws.</summary>
-    public Task RestartAsync(GroupId group) =>
-        TryMoveAsync(group, [new(engine.Site) { IsThisSilo = true, EndsAllGrains = true }], Misread, engine.Options.DeactivationTimeout);
+    public Task RestartAsync(GroupId group) => TryMoveNowAsync(
+        group, new(new(engine.Site) { IsThisSilo = true, EndsAllGrains = true }, Misread, engine.Options.DeactivationTimeout));
 
     /// <summary>Under the engine's lock: begins to deactivate this silo's grains of a group that their holder has recalled.</summary>
     public void OnFollowed(GroupSublease sublease)
     {
-        if (sublease.Machine.Recall?.RecalledSince is { } since && !placed[sublease.Id.Value].Admission.IsStopping
-            && _turns[sublease.Id.Value].Wait(0))
+        if (sublease.Machine.Recall?.RecalledSince is { } since && !_isEndingAll && _turns[sublease.Id.Value].Wait(0))
             ThreadPool.UnsafeQueueUserWorkItem(recall => AnswerRecallAsync(recall.Id, recall.since).Ignore(), (sublease.Id, since), false);
-    }
-
-    /// <summary>Deactivates the grains of all groups for good, also of those that this silo is given later.</summary>
-    /// <returns>How many could not save.</returns>
-    public async Task<int> DeactivateAllAsync(TimeSpan patience, CancellationToken cancellationToken)
-    {
-        lock (engine.Gate)
-            foreach (var group in placed) group.Admission.IsStopping = true;
-        Destination[] anywhere = [.. engine.Options.Sites.Prepend(engine.Site).Select(site => new Destination(site))];
-        await Parallel.ForEachAsync(groups, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (group, _) =>
-        {
-            if (groups.Concat(placed).Sum(each => each.Admission.Busy) > ManyGrains && !cancellationToken.IsCancellationRequested)
-                await ((Task)TryMoveAsync(group.Id, anywhere, Deactivations.Stopping))
-                    .WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }).ConfigureAwait(false);
-
-        await Task.WhenAll(_turns.Select(turn => turn.WaitAsync(cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var grains =
-            Begin([.. groups, .. placed], patience, groups.Select(group => group.Id).Where(id => !KeepsGuests(id, new(engine.Site))));
-        await grains.RunAsync(Deactivations.Stopping, () => Deactivations.AtOnce, cancellationToken).ConfigureAwait(false);
-        Report(grains, patience);
-        return grains.Unsaved.Count + _unsavedAtStop;
     }
 
     private SiloIncarnation? TargetOf(GroupId group, Destination to)
@@ -116,23 +122,35 @@ internal sealed partial class GroupHandOvers(
 
     private int ShareOfOne() => 16 + (Deactivations.AtOnce / _underWay);
 
-    private Deactivations Begin(GroupActivations[] leaving, TimeSpan? patience, IEnumerable<GroupId> recalled) => new(
-        engine, leaving, admissions => new(admissions, engine.Clock.GetUtcNow().UtcTicks, engine.Now, patience ?? OptionalPatience)
-        {
-            IsOptional = patience is null,
-            Recalled = [.. recalled.Where(engine.Held.ContainsKey).Select(engine.Machine.RosterOf).OfType<Roster>()],
-        });
+    /// <summary>A grain that is slow to deactivate would keep its group from another site for ever, so later tries wait longer.</summary>
+    private Move Optional(GroupId group, Destination to)
+    {
+        var planned = new Move(to, Moving, engine.Options.DeactivationTimeout);
+        var waitsLonger = to.Site != engine.Site && _failures[group.Value] > 0 && 2 * planned.LullPatience > OptionalPatience;
+        return planned with { IsOptional = true, Patience = waitsLonger ? 2 * planned.LullPatience : OptionalPatience };
+    }
+
+    /// <summary>Under the engine's lock.</summary>
+    private Roster[] RostersOf(IEnumerable<GroupId> recalled) =>
+        [.. recalled.Where(engine.Held.ContainsKey).Select(engine.Machine.RosterOf).OfType<Roster>()];
+
+    private Task<string?> FindLullAsync(GroupId group, Move move, CancellationToken ended) =>
+        lulls.FindAsync(new(group, move.LullPatience, move.IsOptional), recalls: !KeepsGuests(group, move.To), ended);
 
     /// <summary>Takes the group's turn from its caller, and gives it back.</summary>
     private async Task AnswerRecallAsync(GroupId group, long since)
     {
         var grains = new Deactivations(
             engine, [placed[group.Value]], admissions =>
-                new(admissions, since, engine.Now, engine.Options.DeactivationTimeout) { IsOfGuest = true });
+                new(admissions, since, engine.Now, engine.Options.DeactivationTimeout) { IsOfGuest = true })
+        {
+            Yields = _ => _isEndingAll,
+        };
         Interlocked.Increment(ref _underWay);
         try
         {
-            await grains.RunAsync(Moving, ShareOfOne, CancellationToken.None).ConfigureAwait(false);
+            var reason = placed[group.Value].Admission.IsStopping ? Deactivations.Stopping : Moving;
+            await grains.RunAsync(reason, ShareOfOne, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
@@ -142,40 +160,58 @@ internal sealed partial class GroupHandOvers(
         }
     }
 
-    private async Task<bool> TryMoveAsync(GroupId group, Destination[] choices, DeactivationReason reason, TimeSpan? patience = null)
+    /// <summary>A move that is waited for, so it neither looks for a lull nor waits for its turn.</summary>
+    private Task<bool> TryMoveNowAsync(GroupId group, Move move) =>
+        engine.FindHeld(group) is { } held && TargetOf(group, move.To) is not null ? TryMoveAsync(held, move) : Task.FromResult(false);
+
+    private async Task<bool> TryMoveAsync(HeldGroup held, Move move)
     {
-        if (engine.FindHeld(group) is not { } held || Array.Find(choices, choice => TargetOf(group, choice) is not null) is not { } to
-            || !await _turns[group.Value].WaitAsync(0).ConfigureAwait(false))
-            return false;
+        if (!await _turns[held.Group.Value].WaitAsync(0).ConfigureAwait(false)) return false;
         try
         {
-            await MoveAsync(held, to, reason, patience).ConfigureAwait(false);
+            await MoveAsync(held, move).ConfigureAwait(false);
             return true;
         }
         catch (ActiveActiveException error)
         {
-            engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
-            LogNotRebalanced(logger, group, error.Message);
+            PutOff(held.Group, error.Message);
             return false;
         }
     }
 
-    /// <summary>Takes the group's turn from its caller, and gives it back. Without a patience the move is optional.</summary>
-    private async Task MoveAsync(HeldGroup held, Destination to, DeactivationReason reason, TimeSpan? patience)
+    private void PutOff(GroupId group, string reason)
     {
+        engine.Step(now => engine.Machine.PutOffRebalancing(group, now, _failures[group.Value]));
+        LogNotRebalanced(logger, group, reason);
+    }
+
+    private async Task MoveInTurnAsync(HeldGroup held, Move move)
+    {
+        var turn = _turns[held.Group.Value].WaitAsync(held.OwnershipLost);
+        await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (turn.IsCanceled) throw new ConflictException($"group {held.Group} has just left silo {engine.Silo}: ask its new owner.");
+        await MoveAsync(held, move).ConfigureAwait(false);
+    }
+
+    /// <summary>Takes the group's turn from its caller, and gives it back.</summary>
+    private async Task MoveAsync(HeldGroup held, Move move)
+    {
+        var (number, to) = (held.Group.Value, move.To);
         Deactivations? grains = null;
         Interlocked.Increment(ref _underWay);
         try
         {
             if (TargetOf(held.Group, to) is null) throw Impossible(held.Group, to.Site);
-            var (number, recalls) = (held.Group.Value, !KeepsGuests(held.Group, to));
-            grains = Begin(
-                recalls || reason.ReasonCode == DeactivationReasonCode.ShuttingDown ? [groups[number], placed[number]] : [groups[number]],
-                patience, recalls ? [held.Group] : []);
-            if (!await grains.RunAsync(reason, ShareOfOne, held.OwnershipLost).ConfigureAwait(false))
-                throw new ConflictException("a grain of it is still at work.");
-            Report(grains, patience ?? OptionalPatience);
-            if (reason.ReasonCode == DeactivationReasonCode.ShuttingDown) Interlocked.Add(ref _unsavedAtStop, grains.Unsaved.Count);
+            grains = Begin(held.Group, move);
+            if (!await grains.RunAsync(move.Reason, ShareOfOne, held.OwnershipLost).ConfigureAwait(false))
+            {
+                _failures[number]++;
+                throw new ConflictException($"{(grains.Obstacle is { } grain ? $"grain {grain}" : "a reminder of it")} is still at work.");
+            }
+
+            _failures[number] = 0;
+            Report(grains, move.Patience);
+            if (move.Stop is { } stop) await stop.OnDeactivatedAsync(held, grains).ConfigureAwait(false);
             var hasBegun = false;
             engine.Step(now => hasBegun = !held.IsClosed && engine.Machine.HandOver(held.Group, TargetOf(held.Group, to), now));
             if (!hasBegun) throw Impossible(held.Group, to.Site);
@@ -186,11 +222,29 @@ internal sealed partial class GroupHandOvers(
         {
             grains?.End();
             Interlocked.Decrement(ref _underWay);
-            _turns[held.Group.Value].Release();
+            _turns[number].Release();
         }
 
         if (held.Reason != CloseReason.HandedOver)
             throw new OutcomeUnknownException($"the hold of group {held.Group} ended during the handover: {held.Reason}.");
+    }
+
+    /// <summary>A stopping silo's other grains leave with the residents, since they save fastest while it is their holder.</summary>
+    private Deactivations Begin(GroupId group, Move move)
+    {
+        var (residents, others) = (groups[group.Value], placed[group.Value]);
+        var recalls = !KeepsGuests(group, move.To);
+        return new(engine, recalls || move.Stop is not null ? [residents, others] : [residents], admissions =>
+            new(admissions, engine.Clock.GetUtcNow().UtcTicks, engine.Now, move.Patience)
+            {
+                IsOptional = move.IsOptional,
+                MayStay = recalls || move.Stop is null ? null : others.Admission,
+                Recalled = RostersOf(recalls ? [group] : []),
+            })
+        {
+            OnHeldUp = move.Stop is { } stop ? () => stop.MakeRoom(group) : null,
+            Late = move.Stop?.Late ?? default,
+        };
     }
 
     private void Report(Deactivations grains, TimeSpan patience)
@@ -242,13 +296,4 @@ internal sealed partial class GroupHandOvers(
         EventId = 32, Level = LogLevel.Warning,
         Message = "group {Group} has a new epoch: a silo that ran some of its grains was silent for a lease, or did not give one up")]
     private static partial void LogEpochRenewed(ILogger logger, GroupId group);
-}
-
-/// <summary>Where a group is to go: to any other silo of a site, or to one of some.</summary>
-internal sealed record Destination(SiteId Site, Predicate<string>? Among = null)
-{
-    public bool IsThisSilo { get; init; }
-
-    /// <summary>Whether grains that could stay active deactivate too.</summary>
-    public bool EndsAllGrains { get; init; }
 }

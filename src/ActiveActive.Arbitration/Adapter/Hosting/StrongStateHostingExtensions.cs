@@ -73,7 +73,7 @@ public static class StrongStateHostingExtensions
         builder.AddIncomingGrainCallFilter<StrongIncomingFilter>().AddCallOutcomes();
         // During a handover a waiting call passes from the grain to a relay, perhaps back, and on to the next holder.
         builder.Configure<SiloMessagingOptions>(o => o.MaxForwardCount = Math.Max(o.MaxForwardCount, 8));
-        services.AddHostedService<EarlyHandOver>();
+        SiloStop.AddTo(services);
         builder.AddTransactionAgent().AddGrainExtension<ITransactionParticipant, ParticipantExtension>();
         services.TryAddSingleton<IStrongTransactions, StrongTransactions>();
         builder.AddGrainExtension<IEventInbox, EventInbox>();

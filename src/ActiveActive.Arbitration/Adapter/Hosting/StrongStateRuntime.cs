@@ -3,7 +3,6 @@ using System.Globalization;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans;
@@ -26,7 +25,6 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     private readonly ClusterEvidence _evidence;
     private readonly CancellationTokenSource _stopping = new();
     private Task? _loops;
-    private bool _isGraceful;
 
     public StrongStateRuntime(
         IServiceProvider services,
@@ -70,7 +68,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         (Activations, Placed) = (residents.ToFrozenDictionary(group => group.Id), placed.ToFrozenDictionary(group => group.Id));
         var silos = new Lazy<SiloServices<IGuestService>>(services.GetRequiredService<SiloServices<IGuestService>>);
         (Holders, Guests) = (new(engine, locator, subleases, silos, logger), new(engine, engine.Cells, engine.Outboxes, subleases, silos));
-        HandOvers = new(engine, residents, placed, logger);
+        Lulls = new(engine, residents, placed, silos);
+        HandOvers = new(engine, residents, placed, Lulls, logger);
         Stop = new(engine, HandOvers, Holders, services, logger);
         Migrations = new(engine);
         foreach (var group in placed) Connect(group);
@@ -88,6 +87,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public HolderLink Holders { get; }
 
     public GuestDesk Guests { get; }
+
+    public Lulls Lulls { get; }
 
     public GroupHandOvers HandOvers { get; }
 
@@ -139,21 +140,6 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         && owner.OwnerSite != Site
             ? owner.BeforeCall() : null;
 
-    /// <summary>Hands the groups over if another silo can take them. The very last silo serves them until Orleans stops.</summary>
-    public async Task LeaveEarlyAsync(CancellationToken cancellationToken)
-    {
-        if (_loops is null || cancellationToken.IsCancellationRequested) return;
-        _isGraceful = true;
-        // A silo that has just joined is not known until the arbiter is read.
-        if (!HasOtherSilos()) await Engine.Locator.RefreshAsync().ConfigureAwait(false);
-        if (HasOtherSilos()) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
-
-        bool HasOtherSilos()
-        {
-            lock (Engine.Gate) return Engine.Machine.HasOtherSilos(Engine.Now);
-        }
-    }
-
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer)
     {
@@ -168,8 +154,12 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         observer.Subscribe(
             $"{nameof(StrongStateRuntime)} store", ServiceLifecycleStage.RuntimeStorageServices + (Engine.Stores.Each.Length > 1 ? 1 : -1),
             stop => Task.WhenAll(Engine.Stores.Each.Select(store => CheckStoreAsync(store, stop))));
-        observer.Subscribe(nameof(StrongStateRuntime), ServiceLifecycleStage.Active, StartAsync, StopAsync);
-        observer.Subscribe(nameof(GracefulStop), UnfinishedWork.AfterGrains, _ => Task.CompletedTask, Stop.EndAsync);
+        observer.Subscribe(nameof(StrongStateRuntime), ServiceLifecycleStage.Active, StartAsync);
+        var stop = _services.GetRequiredService<SiloStop>();
+        stop.Join(observer);
+        stop.HasSuccessor = async () => _loops is not null && await Stop.HasSuccessorAsync().ConfigureAwait(false);
+        stop.On(StopPhase.Ownership, (_, cancellationToken) => StopAsync(cancellationToken));
+        Stop.TakePartIn(stop);
     }
 
     /// <inheritdoc/>
@@ -235,15 +225,13 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
             SuperviseAsync("the other sites' classes", () => _services.GetRequiredService<PeerClasses>().RunAsync(_stopping.Token)),
             SuperviseAsync("the gossip of owners", () => _services.GetRequiredService<OwnerGossip>().RunAsync(_stopping.Token)),
             SuperviseAsync("the check of new states", () => Engine.Cells.Presumed.RunAsync(HandOvers.RestartAsync, _stopping.Token)),
+            SuperviseAsync("the directory's entries", () => new DirectoryEntries(this, _services).KeepAllAsync(_stopping.Token)),
             SuperviseAsync("the scrub", () => new StrongScrub(Engine, _logger).RunAsync(_stopping.Token)));
         return Task.CompletedTask;
     }
 
     private async Task StopAsync(CancellationToken cancellationToken)
     {
-        StoppingLocator.Install(_services);
-        // A stop whose time has run out by now still has to say what it leaves.
-        if (_isGraceful || !cancellationToken.IsCancellationRequested) await Stop.LeaveAsync(cancellationToken).ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         if (_loops is not null) await _loops.ConfigureAwait(false);
         Engine.Stop();
@@ -304,25 +292,6 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Error, Message = "{What} failed and is restarting")]
     private static partial void LogLoopFailed(ILogger logger, Exception error, string what);
-}
-
-/// <summary>
-/// Hands the groups over before the host stops anything else. The site link stops taking calls next, and the other site's callers could
-/// not reach what this silo still owned.
-/// </summary>
-internal sealed class EarlyHandOver(StrongStateRuntime runtime) : IHostedLifecycleService
-{
-    public Task StoppingAsync(CancellationToken cancellationToken) => runtime.LeaveEarlyAsync(cancellationToken);
-
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 /// <summary>

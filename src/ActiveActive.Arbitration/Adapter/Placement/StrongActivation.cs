@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime;
 using Orleans.Timers;
@@ -19,6 +20,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     private volatile bool _isEnding;
     private bool _isProbed;
     private int _calling;
+    private CallList _calls;
     private StatesByName<string> _providers;
 
     /// <summary>Any thread.</summary>
@@ -52,6 +54,18 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>How many of its calls may yet lead to a call back, which a deactivating grain would not take.</summary>
     public int Running { get; set; }
 
+    /// <summary>Those of them that are known by name. Any thread.</summary>
+    public IEnumerable<RunningCall> Calls
+    {
+        get
+        {
+            for (var call = _calls.Newest; call is not null; call = call.Older) yield return new(context.GrainId, call.Method, call.Since);
+        }
+    }
+
+    /// <summary>See <see cref="DirectoryEntries"/>. Any thread.</summary>
+    public bool OutlivesItsEntry { get; set; }
+
     /// <summary>Whether it has the lease and its states are ready, at this instant.</summary>
     public bool IsReady
     {
@@ -64,6 +78,9 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     }
 
     public bool IsInDoubt => Array.Exists(_facets, static facet => facet.IsInDoubt);
+
+    /// <summary>Whether a transaction would abort if it ended now. Any thread.</summary>
+    public bool HasLocks => Array.Exists(_facets, static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
 
     public bool IsWriting => Records is { IsWriting: true } || Array.Exists(_facets, static facet => facet.IsWriting);
 
@@ -86,6 +103,19 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     public ActiveActiveException? Refusal { get; set; }
 
     private bool IsQuiet => Running == 0 && !IsWriting && !_isLocked;
+
+    /// <summary>Counts a call as <see cref="Running"/>, until <see cref="EndCall"/>.</summary>
+    public CallList.Entry BeginCall(string method)
+    {
+        Running++;
+        return _calls.Add(method, group.Now);
+    }
+
+    public void EndCall(CallList.Entry call)
+    {
+        _calls.Remove(call);
+        Running--;
+    }
 
     /// <summary>Counts a call that it makes out (1) and back (-1). Any thread.</summary>
     public void OnCalling(int change) => Interlocked.Add(ref _calling, change);
@@ -157,7 +187,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
         pacer.Post(Pacer.Deactivations, () => context.Scheduler.QueueAction(() =>
         {
             foreach (var facet in _facets) facet.ParticipantIfAny?.RewriteNow();
-            _isLocked = Array.Exists(_facets, static facet => facet.ParticipantIfAny is { HasUnpreparedLock: true });
+            _isLocked = HasLocks;
             _isEnding |= HasStarted && group.Releases(context.GrainId, IsQuiet);
             (StaysOn, _isLookedAt) = (!_isEnding || Running > 0, false);
             if (_isEnding) context.Deactivate(reason, late);

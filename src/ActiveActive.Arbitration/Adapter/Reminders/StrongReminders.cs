@@ -328,8 +328,10 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     private async Task TickAsync(GroupReminders reminders, ReminderTick tick, GroupActivations group, long began)
     {
         var hasArrived = false;
+        LinkedListNode<RunningCall>? named = null;
         try
         {
+            named = group.NameTick(ReminderTable.Read(tick.Key).Grain);
             Engine.Metrics.Reminded();
             WorkAge.Note(began);
             hasArrived = await _calls.CallAsync(tick, _stopping.Token).ConfigureAwait(false);
@@ -343,7 +345,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         finally
         {
             if (!hasArrived) reminders.PutOff(tick.Key, Now);
-            group.EndTick();
+            group.EndTick(named);
             Interlocked.Decrement(ref _underWay);
             Wake();
         }

@@ -32,7 +32,12 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         var leased =
             new LeasedState<T>(activation, declared, engine.Cells, engine.Transactions.Participants, engine.Options) { Form = form };
         Attach(leased, activation, metadata);
-        if (form == StrongStateForm.Transactional) return new StrongTransactionalState<T>(new(context, leased, codec, engine.Format));
+        if (form == StrongStateForm.Transactional)
+        {
+            DirectoryEntries.Outlive(context);
+            return new StrongTransactionalState<T>(new(context, leased, codec, engine.Format));
+        }
+
         var persistent = new StrongPersistentState<T>(leased, codec, context);
         if (activation.Lease is { IsResident: false }) context.ObservableLifecycle.AddMigrationParticipant(persistent);
         return persistent;

@@ -21,6 +21,7 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
     public async Task<TResult> RunAsync<TResult>(TransactionInfo attempt, bool writes, Func<T, (T State, TResult Result)> operation)
     {
         Require(attempt, writes);
+        DirectoryEntries.Outlive(grain);
         var received = writes && CommitScope.Of(grain) is { } scope ? await scope.JoinAsync(attempt.TransactionId) : Envelope.None;
         LockHolder holder;
         ReadOnlyMemory<byte> stored;

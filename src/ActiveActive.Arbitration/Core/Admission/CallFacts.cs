@@ -7,6 +7,9 @@ namespace ActiveActive.Protocol.Ownership;
 /// <param name="Caller">Who waits for its answer.</param>
 internal readonly record struct CallFacts(GrainId Grain, Caller Caller)
 {
+    /// <summary>Its name.</summary>
+    public string? Method { get; init; }
+
     /// <summary>When the work began whose turn or locks may last until it is answered, in ticks of UTC; null if there is none.</summary>
     public long? WorkBegan { get; init; }
 

@@ -18,6 +18,8 @@ internal sealed class Departure
     /// </summary>
     private static readonly TimeSpan WantedFor = TimeSpan.FromMilliseconds(500);
 
+    private static readonly TimeSpan HeldUpAfter = TimeSpan.FromMilliseconds(250);
+
     private readonly IReadOnlyList<GroupAdmission> _groups;
     private readonly TimeSpan _patience;
     private readonly Dictionary<GrainId, (MonotonicTime? KeptSince, bool IsForStuck)> _wanted = [];
@@ -31,6 +33,7 @@ internal sealed class Departure
     private MonotonicTime _advancedAt;
     private MonotonicTime _wroteAt = MonotonicTime.Never;
     private MonotonicTime _nextStuckLook;
+    private MonotonicTime? _askedAllAt;
     private MonotonicTime? _sealedAt;
     private bool _isFirm;
 
@@ -43,7 +46,11 @@ internal sealed class Departure
     {
         (_groups, Since, _advancedAt, _nextStuckLook, _patience) = (groups, since, now, now + StuckAfter, patience);
         _lookedAt = now;
-        foreach (var group in groups) group.Departure = this;
+        foreach (var group in groups)
+        {
+            group.Departure = this;
+            group.Lull = null;
+        }
     }
 
     public long Since { get; }
@@ -61,6 +68,15 @@ internal sealed class Departure
 
     /// <summary>Whether it is a guest's part in a recall. The holder decides when that is over.</summary>
     public bool IsOfGuest { get; init; }
+
+    /// <summary>
+    /// Those of its grains that can go on as guests of the next holder. It does not wait for the slow ones among them, and they do not
+    /// wait for a slow resident.
+    /// </summary>
+    public GroupAdmission? MayStay { get; init; }
+
+    /// <summary>Whether the grains that are left have had the time that most need.</summary>
+    public bool IsHeldUp => _lookedAt - _askedAllAt >= HeldUpAfter;
 
     /// <summary>Whether nothing is let in any more.</summary>
     public bool IsSealed => _sealedAt is not null;
@@ -101,6 +117,9 @@ internal sealed class Departure
         return false;
     }
 
+    /// <summary>Each of the grains that it began with has been asked to leave.</summary>
+    public void OnAskedAll(MonotonicTime now) => _askedAllAt ??= now;
+
     /// <summary>Lets time pass.</summary>
     /// <param name="now">The present.</param>
     /// <param name="remaining">How many of the grains that it began with are still active.</param>
@@ -111,6 +130,13 @@ internal sealed class Departure
         _lookedAt = now;
         var busy = _groups.Sum(group => group.Busy) + Recalled.Sum(roster => roster.CountAtGuests(now));
         if (busy == 0 && !IsOfGuest) return Seal(now, DepartureStep.Done);
+        if (IsHeldUp && busy == MayStay?.Busy) return Seal(now, DepartureStep.Done);
+        if (MayStay?.Departure == this && now - _askedAllAt >= Lull.SlowAfter)
+        {
+            MayStay.Departure = null;
+            Version++;
+        }
+
         if (busy == 0 || (remaining, busy).CompareTo(_least) < 0) (_least, _advancedAt) = ((remaining, busy), now);
         if (_committed is { } before && before != committed) _wroteAt = now;
         _committed = committed;

@@ -26,6 +26,9 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     /// <summary>Null unless the group is about to leave. Set by the departure.</summary>
     public Departure? Departure { get; set; }
 
+    /// <summary>Null unless a departure waits for slow calls before it begins.</summary>
+    public Lull? Lull { get; set; }
+
     /// <summary>The grains that are active, and the reminders that are firing.</summary>
     public int Busy { get; private set; }
 
@@ -86,7 +89,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         // Another silo may have run the grain between two holds.
         if (activation.Holder != holder) return Answer(call, RulingKind.Redirect, here, ActivationFate.Ends);
         if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, here);
-        if (silo.Serves(group, now)) return Departure is { } departure ? During(departure, here, call, activation) : new(RulingKind.Serve);
+        if (silo.Serves(group, now)) return Admit(here, call, activation);
         return call.Waited < servingWait
             ? new(RulingKind.Wait, Patience: servingWait - call.Waited)
             : Answer(call, RulingKind.Refuse, here);
@@ -116,6 +119,12 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         return mayRelease || call.Caller == Caller.Client ? new(RulingKind.ServeAside) : Answer(call, RulingKind.Redirect, here);
     }
 
+    private Ruling Admit(GroupLocation holder, in CallFacts call, in ActivationFacts activation)
+    {
+        if (Departure is { } departure) return During(departure, holder, call, activation);
+        return Lull?.HoldsBack(call) == true ? new(RulingKind.Redirect, holder) : new(RulingKind.Serve);
+    }
+
     private bool TakesAsGuest(SiloOwnership silo, GrainId grain, MonotonicTime now) =>
         Residents is not null && (!IsStopping || Departure?.IsWanted(grain) == true)
         && Locate(silo, now).Holder?.Site == silo.Self.Site && silo.SiteHasSubleases(now);
@@ -124,7 +133,7 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
     {
         if (call.IsTurnedAway) return Answer(call, RulingKind.Redirect, holder);
         if (standing != SubleaseStanding.Valid) return Paused(holder, call);
-        return Departure is { } departure ? During(departure, holder, call, activation) : new(RulingKind.Serve);
+        return Admit(holder, call, activation);
     }
 
     /// <summary>The call keeps its place in the queue, unless a gateway would take the silence for a lost call.</summary>

@@ -128,6 +128,10 @@ public sealed record SessionRecord(string Nonce, long Renewals, bool IsTombstone
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsLeaving { get; set; }
 
+    /// <summary>Whether its stop has begun, so that it gets a group only from a silo that can keep it no longer.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsStopping { get; set; }
+
     /// <summary>The silo's address in its Orleans cluster; null for older code, which is not waited for.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Address { get; set; }

@@ -14,6 +14,7 @@ public sealed partial class SiloOwnership
     private MonotonicTime _rebalancedAt = MonotonicTime.Never;
     private MonotonicTime _gaveAwayAt = MonotonicTime.Never;
     private MonotonicTime _leavingSince = MonotonicTime.Never;
+    private bool _isStopping;
     private bool _isLeaving;
     private bool _isLast;
 
@@ -52,7 +53,19 @@ public sealed partial class SiloOwnership
     internal bool HasOtherSilos(MonotonicTime now) => OtherSilos(now).Any();
 
     /// <summary>The host has not rebalanced a group. The others go first, and its callers get a rest.</summary>
-    internal void PutOffRebalancing(GroupId group, MonotonicTime now) => _putOffUntil[group] = now + (6 * _timings.RebalanceAfter);
+    /// <remarks>That doubles with each of its <paramref name="failures"/>, up to an hour or so by default.</remarks>
+    internal void PutOffRebalancing(GroupId group, MonotonicTime now, int failures = 0) =>
+        _putOffUntil[group] = now + ((6 << Math.Clamp(failures - 1, 0, 6)) * _timings.RebalanceAfter);
+
+    /// <summary>Says in its session that the host has begun to move its groups away. It still takes groups until it leaves.</summary>
+    internal void AnnounceStop(MonotonicTime now)
+    {
+        _isStopping = true;
+        _isUrgent = true;
+        Propose(now);
+    }
+
+    internal bool IsStopping(SiteId site, string silo) => _view.Session(site, silo)?.Record.IsStopping == true;
 
     /// <summary>Planned handover of a group: stops serving, finishes operations in flight, then records the new holder.</summary>
     /// <param name="group">A group served here.</param>
@@ -118,7 +131,8 @@ public sealed partial class SiloOwnership
     /// </summary>
     private void Rebalance(MonotonicTime now)
     {
-        if (_isLeaving || _handOvers.Count > 0 || IsArbiterAway(now) || now - _rebalancedAt < _timings.RenewEvery) return;
+        if (_isStopping || _isLeaving) return;
+        if (_handOvers.Count > 0 || IsArbiterAway(now) || now - _rebalancedAt < _timings.RenewEvery) return;
         _rebalancedAt = now;
         if (SendHome(now) || _timings.RebalanceAfter == TimeSpan.Zero) return;
         foreach (var group in _holders.Keys.Order(Comparer<GroupId>.Create((x, y) => x.Value.CompareTo(y.Value))))
@@ -150,6 +164,7 @@ public sealed partial class SiloOwnership
             _sessionKey, _hasSession ? _session : _view.Session(_self.Site, _self.Silo)?.Revision ?? ArbiterRevision.Absent,
             new SessionRecord(_self.Nonce, plan.Attempt, isDone)
             {
+                IsStopping = _isStopping && !isDone,
                 IsLeaving = _isLeaving && !isDone,
                 Address = Evidence?.Address,
                 IsStarting = Evidence is not null && !_isReady,

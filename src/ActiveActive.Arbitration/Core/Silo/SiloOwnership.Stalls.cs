@@ -71,7 +71,7 @@ public sealed partial class SiloOwnership
         && silos.All(silo => silo.Site == _self.Site || !_members.Contains(silo.Site) || evidence.Answers(silo.Site));
 
     private bool IsReady(SeenSession session, MonotonicTime now) =>
-        session.Record is { IsStarting: false, IsGivingUp: false } && now - session.SeenAt < RenewalSeenWithin;
+        session.Record is { IsStarting: false, IsStopping: false, IsGivingUp: false } && now - session.SeenAt < RenewalSeenWithin;
 
     /// <summary>Without its links, a silo would drop the other sites' stores from the sets of the groups that it gets.</summary>
     private void NoteReadiness(MonotonicTime now)

@@ -46,6 +46,9 @@ internal sealed class Roster(GroupHolder holder, LeaseTimings timings, Monotonic
 
     public IEnumerable<GrainId> GrainsOfGuests => _grains.Where(grain => grain.Value.At != _own).Select(grain => grain.Key);
 
+    /// <summary>The addresses of the guests that run grains.</summary>
+    public IEnumerable<string> BusyGuests => _guests.Values.Where(guest => guest.Grains > 0).Select(guest => guest.Address);
+
     public IEnumerable<GrainId> Waiting => _guests.Values.SelectMany(guest => guest.Waiting);
 
     private TimeSpan Tolerance => Evidence?.MemberTolerance ?? TimeSpan.Zero;

@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>What the moves of a stopping silo's groups have in common. Thread-safe.</summary>
+/// <param name="patience">How long grains may make no progress.</param>
+/// <param name="beforeHandOver">Runs when a group's grains have saved.</param>
+/// <param name="late">Cancelled when the silo waits for its grains no longer.</param>
+internal sealed class Evacuation(TimeSpan patience, Func<HeldGroup, Task> beforeHandOver, CancellationToken late)
+{
+    private const int GroupsAtOnce = 4;
+
+    private readonly ConcurrentDictionary<HeldGroup, bool> _tried = [];
+    private readonly HashSet<GroupId> _moving = [];
+    private readonly Queue<(GroupId Group, TaskCompletionSource Room)> _waiting = [];
+    private int _unsaved;
+
+    public TimeSpan Patience => patience;
+
+    public CancellationToken Late => late;
+
+    public int Unsaved => Volatile.Read(ref _unsaved);
+
+    /// <summary>Each hold gets one move. If that fails, it leaves with the silo.</summary>
+    public bool TryBegin(HeldGroup held) => _tried.TryAdd(held, true);
+
+    public bool HasTried(HeldGroup held) => _tried.ContainsKey(held);
+
+    /// <summary>Waits until few enough groups are deactivating their grains. Then it needs a <see cref="MakeRoom"/>.</summary>
+    public Task WaitForRoomAsync(GroupId group)
+    {
+        lock (_moving)
+        {
+            var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _waiting.Enqueue((group, room));
+            Admit();
+            return room.Task;
+        }
+    }
+
+    /// <summary>The group's grains have left, but for slow ones. Safe to call again.</summary>
+    public void MakeRoom(GroupId group)
+    {
+        lock (_moving)
+        {
+            _moving.Remove(group);
+            Admit();
+        }
+    }
+
+    public Task OnDeactivatedAsync(HeldGroup held, Deactivations grains)
+    {
+        MakeRoom(held.Group);
+        Interlocked.Add(ref _unsaved, grains.Unsaved.Count);
+        grains.Abandon();
+        return beforeHandOver(held);
+    }
+
+    private void Admit()
+    {
+        while (_moving.Count < GroupsAtOnce && _waiting.TryDequeue(out var next))
+        {
+            _moving.Add(next.Group);
+            next.Room.SetResult();
+        }
+    }
+}
