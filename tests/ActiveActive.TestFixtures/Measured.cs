@@ -17,10 +17,12 @@ internal static class Measured
                     listener.EnableMeasurementEvents(published);
             },
         };
-        listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
-            values[string.Join(',', tags.ToArray().Select(t => t.Value))] = value);
+        listener.SetMeasurementEventCallback<long>((_, value, tags, _) => values[KeyOf(tags)] = value);
+        listener.SetMeasurementEventCallback<int>((_, value, tags, _) => values[KeyOf(tags)] = value);
         listener.Start();
         listener.RecordObservableInstruments();
         return values;
     }
+
+    private static string KeyOf(ReadOnlySpan<KeyValuePair<string, object?>> tags) => string.Join(',', tags.ToArray().Select(t => t.Value));
 }

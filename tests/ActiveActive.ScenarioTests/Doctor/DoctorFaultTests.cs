@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
 using ActiveActive.Gateway.Admin.Doctor;
@@ -37,10 +36,11 @@ public sealed class DoctorFaultTests
 
         await Until.AnswerAsync("the verdicts, and the backup", world.AskAsync, found =>
             found is { Sites: [{ Loss: LossSafety.Unsafe }, { Loss: LossSafety.Safe }], Backup.Last: { } last } && last == began);
-        await Until.AnswerAsync(
-            "their metrics", () => world.Gateway.Admin.GetStringAsync("/metrics", TestContext.Current.CancellationToken),
-            text => Regex.IsMatch(text, "activeactive_doctor_loss_safe.*activeactive_site=\"a\".*} 0")
-                && Regex.IsMatch(text, "activeactive_doctor_backup_time_seconds.* 1700000000"));
+        var gateway = world.Gateway.Host.Public.Services;
+        await Until.TrueAsync("their metrics", () =>
+            Measured.Read(gateway, "activeactive.doctor.loss_safe").GetValueOrDefault("b") == 1
+            && Measured.Read(gateway, "activeactive.doctor.backup.time").GetValueOrDefault("") == began.ToUnixTimeSeconds());
+        Assert.Equal(0, Measured.Read(gateway, "activeactive.doctor.loss_safe")["a"]);
     }
 
     /// <summary>F15: the site link works, so the other site answers every question about its progress, with no progress.</summary>
