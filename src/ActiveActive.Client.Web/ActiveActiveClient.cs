@@ -42,6 +42,7 @@ public static class ActiveActiveClient
         services.AddMultiClusterClient(options => warnings = Configure(options, services, configuration, connect));
         StartWarnings.Add(services, () => warnings);
         OperationsTelemetry.AddSources(services);
+        ReusedStreams.AddTo(services);
         ApplicationHealth.AddTo(services);
         services.AddHostedService<FirstSite>();
         WebKeysHosting.AddTo(services, () => ReadWebKeys(configuration));

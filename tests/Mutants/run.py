@@ -297,6 +297,8 @@ MUTANTS = [
            "limit.CancelAfter(share);", "if (!MUTANT) CODE"),
     Mutant("S12-drain-misses-an-unplaced-call", "Race_ACallIsStillBeingPlaced", "src/ActiveActive.Abstractions/Stopping/CallerDrain.cs",
            "earlier.Contains(call.Identity)", "!MUTANT && CODE"),
+    Mutant("T9-loses-a-reused-stream", "Request_OnAStreamThatIsStillMarked", "src/ActiveActive.Operations/Endpoints/ReusedStreams.cs",
+           "Mark(context, isQueued: false);", "if (!MUTANT) CODE"),
     Mutant("S12-client-loses-its-silo-too-soon", "Call_ThroughASiloThatStops", f"{SILO}/Hosting/SiloSetup.cs",
            "ClientDrain.AddTo(silo);", "if (!MUTANT) CODE"),
     Mutant("S12-client-is-told-too-late", "Call_WhoseSiloLeavesTheMembers", f"{SILO}/Hosting/ClientDrain.cs",

@@ -24,6 +24,7 @@ internal static class PublicListener
         var gateway = settings.Gateway;
         builder.ListenOn(settings.Public, gateway.MaxConnections, settings.Tls.Public, offersHttp2: settings.Application.Count > 0);
         VisibleLogs.AddTo(builder.Services);
+        ReusedStreams.AddTo(builder.Services);
         StartWarnings.Add(builder.Services, () => settings.Warnings);
         SecretsWatch.Add(builder.Services, "service", settings.Tls.Own);
         if (settings.Tls.Public != settings.Tls.Own) SecretsWatch.Add(builder.Services, "public", settings.Tls.Public);

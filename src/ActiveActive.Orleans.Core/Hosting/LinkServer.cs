@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActiveActive.Operations;
 using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
 using Grpc.AspNetCore.Server.Model;
@@ -24,7 +25,8 @@ internal sealed class LinkServer : IHostedService, IDisposable
         if (_link is not SiteLinkPeers { IsEnabled: true }) return;
         _calls = BuildCalls(services);
         var serve = new ApplicationBuilder(_calls).UseRouting().UseEndpoints(routes => routes.MapGrpcService<LinkEndpoint>()).Build();
-        _server = new(services, ActivatorUtilities.CreateInstance<LinkListener>(services).Configure, _calls, serve);
+        var listener = ActivatorUtilities.CreateInstance<LinkListener>(services);
+        _server = new(services, listener.Configure, _calls, ReusedStreams.Before(serve));
     }
 
     /// <summary>Takes the link off the application's server. Call it after the silo has been added.</summary>

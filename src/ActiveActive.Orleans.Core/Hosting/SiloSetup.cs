@@ -33,6 +33,7 @@ internal static class SiloSetup
         services.AddSingleton<ISiteIdentity>(new SiteIdentity(settings.Site));
         services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
         services.AddArbiter(settings.Arbiter, settings.Memory, settings.FarSite);
+        ReusedStreams.AddTo(services);
         ApplicationHealth.AddTo(services);
         QuietLogs.AddTo(services);
         VisibleLogs.AddTo(services);

@@ -60,6 +60,7 @@ internal sealed class ApplicationStub(string name, string? certificate = null, H
             });
         });
         Services?.Invoke(builder.Services.AddKeyedSingleton(nameof(name), name));
+        ReusedStreams.AddTo(builder.Services);
         _app = builder.Build();
         _app.UseWebSockets();
         if (Routes is null) _app.Run(ServeAsync);

@@ -9,8 +9,8 @@ public sealed partial class OrleansInternalsTests
     private static readonly string[] OtherReflection =
     [
         "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
-        "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ReceivedReferences", "SdkState", "SharedImports", "StateCollections",
-        "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "TableTrial", "VisibleLogs",
+        "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ReceivedReferences", "ReusedStreams", "SdkState", "SharedImports",
+        "StateCollections", "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "TableTrial", "VisibleLogs",
         "WebKeysHosting", "WebStateReport",
     ];
 
