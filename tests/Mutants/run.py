@@ -198,7 +198,7 @@ MUTANTS = [
     Mutant("S27-leaves-writes-behind", "LastSilo_StopsWithMoreSaves", f"{REPLICATED}/Shipping/LastShipment.cs",
            "!runtime.Peers.Any()", "MUTANT || CODE"),
     Mutant("S27-leaves-the-far-site-behind", "City_StopsInOrder", f"{STRONG}/Adapter/Handover/GracefulStop.cs",
-           "far.IsNone", "MUTANT || CODE"),
+           "!far.IsNone", "!MUTANT && CODE"),
     Mutant("S27-hides-what-is-left", "Silo_Stops_TellsInItsLog", f"{STRONG}/Adapter/Handover/GroupHandOvers.Stop.cs",
            "rest.Unsaved.Count + stop.Unsaved", "MUTANT ? 0 : CODE"),
     Mutant("S28-serves-a-lost-state-as-empty", "States_VanishFromOneStore", f"{STRONG}/Storage/Runtime/CellLoader.cs",

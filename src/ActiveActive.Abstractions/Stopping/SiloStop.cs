@@ -49,6 +49,9 @@ internal sealed class SiloStop(IOptions<HostOptions> host) : IHostedLifecycleSer
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => provider.GetRequiredService<SiloStop>()));
     }
 
+    /// <summary>Call it after the application's own services, whose time counts too: the last service is told first.</summary>
+    public static void AddClockTo(IServiceCollection services) => services.AddHostedService<Clock>();
+
     /// <summary>The steps of one phase begin in the order in which they were given, and run side by side.</summary>
     public void On(StopPhase phase, StopStep step) => _steps.Enqueue((phase, step));
 
@@ -112,6 +115,21 @@ internal sealed class SiloStop(IOptions<HostOptions> host) : IHostedLifecycleSer
     {
         var share = ShareOf(phase, Left);
         return Task.WhenAll(_steps.Where(one => one.Phase == phase).Select(one => one.Step(share, cancellationToken)));
+    }
+
+    private sealed class Clock(SiloStop stop) : IHostedLifecycleService
+    {
+        public Task StoppingAsync(CancellationToken cancellationToken) => Task.FromResult(stop._began.Value);
+
+        public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }
 

@@ -57,6 +57,7 @@ internal static class SiloSetup
         builder.Host.ConfigureContainer<object>((_, _) =>
         {
             Cover(services);
+            SiloStop.AddClockTo(services);
             // The first filter is the outermost.
             if (services.Remove(pages)) services.Insert(0, pages);
         });

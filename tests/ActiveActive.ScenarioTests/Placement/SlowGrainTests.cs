@@ -71,6 +71,24 @@ public sealed class SlowGrainTests
         Assert.Equal(["2", "2"], [await slow.AskAsync(g => g.IncrementAsync()), await neighbour.AskAsync(g => g.IncrementAsync())]);
     }
 
+    /// <summary>A departure waits longer while that count rises, and a guest has no log of its own to see its writes in.</summary>
+    [Fact]
+    public async Task Stop_WithAGuestThatSavesInSteps_CountsItsWritesAsProgress()
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var grain = await sites.ActivateAsync(sites.Guest, sites.Grains.Script<Declared>("slow"));
+        var group = sites.RuntimeOf(sites.Guest).Placed[Group];
+        grain.OnDeactivate = async () =>
+        {
+            await grain.IncrementAsync();
+            await grain.IncrementAsync();
+        };
+
+        await sites.Sites.A.StopSiloAsync(sites.Guest, Token);
+
+        Assert.Equal(2, group.Writes);
+    }
+
     [Fact]
     public async Task Stop_OfASitesLastSilo_WithASlowSave_HandsTheOtherGroupsOver()
     {

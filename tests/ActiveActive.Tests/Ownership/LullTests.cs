@@ -31,11 +31,12 @@ public sealed class LullTests
     }
 
     [Fact]
-    public void Look_SlowCallsKeepComing_HoldsBackTheirMethodInTheWholeGroup()
+    public void Look_SlowCallsKeepComing_HoldsBackTheirMethodInTheirWholeClass()
     {
         _lull.Look(At(102), [Polling(Room, 100.5)]);
 
         Assert.True(_lull.HoldsBack(Poll with { Grain = Other }));
+        Assert.False(_lull.HoldsBack(Poll with { Grain = GrainId.Create("another class", "room") }));
     }
 
     [Fact]

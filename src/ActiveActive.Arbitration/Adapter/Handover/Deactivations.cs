@@ -19,6 +19,7 @@ internal sealed class Deactivations
     private readonly HashSet<StrongActivation> _remaining;
     private readonly HashSet<StrongActivation> _begun = [];
     private Queue<StrongActivation> _next;
+    private bool _isStopped;
 
     /// <summary>Begins the departure.</summary>
     /// <param name="engine">The silo's.</param>
@@ -61,8 +62,7 @@ internal sealed class Deactivations
     private IEnumerable<GrainId> Left =>
         Awaited.Select(one => one.Context.GrainId).Concat(_departure.Recalled.SelectMany(roster => roster.GrainsOfGuests));
 
-    private IEnumerable<StrongActivation> Awaited =>
-        _groups.Where(group => group.Admission != _departure.MayStay).SelectMany(group => group.Active);
+    private IEnumerable<StrongActivation> Awaited => _groups.Where(group => !MayStay(group)).SelectMany(group => group.Active);
 
     private IEnumerable<StrongActivation> Active => _groups.SelectMany(group => group.Active);
 
@@ -80,13 +80,14 @@ internal sealed class Deactivations
             // A grain that has yet to end its calls keeps no other waiting.
             for (var room = atOnce() - _begun.Count(one => !one.StaysOn); room > 0 && _next.TryDequeue(out var next); room--)
                 _begun.Add(next);
-            foreach (var activation in _begun) activation.AskToLeave(reason, _engine.Pacer, late.Token);
+            foreach (var activation in _begun) activation.AskToLeave(reason, _engine.Pacer, MayStay(activation.Group) ? Late : late.Token);
             await Task.Delay(LookEvery * (1 + (_begun.Count / 500)), _engine.Clock, CancellationToken.None).ConfigureAwait(false);
         }
 
         if (step == DepartureStep.Stay) return false;
 
         // The end of their hold deactivates them.
+        _isStopped = step == DepartureStep.GoOn;
         lock (_engine.Gate) Unsaved.AddRange(Left);
         if (step != DepartureStep.Done) late.CancelAsync().Ignore();
         return true;
@@ -112,6 +113,13 @@ internal sealed class Deactivations
 
     private static bool HasLostItsLease(StrongActivation activation) => activation.Lease is { WasLost: true };
 
+    /// <summary>No grain outlives a hold that was lost.</summary>
+    private bool MayStay(GroupActivations group) => group.Admission == _departure.MayStay && !_isStopped;
+
+    /// <summary>A group's log also has the writes of its guests. But those that may stay are not waited for, whatever they write.</summary>
+    private long CountWrites() => _groups.Where(group => !MayStay(group)).Sum(group =>
+        group.Writes + (_departure.MayStay is null ? _engine.Held.GetValueOrDefault(group.Id)?.Holder.Committed ?? 0 : 0));
+
     private DepartureStep Look()
     {
         lock (_engine.Gate)
@@ -132,9 +140,7 @@ internal sealed class Deactivations
             }
 
             var before = _departure.Version;
-            var step = _departure.Look(
-                _engine.Now, _remaining.Count, _groups.Sum(group => _engine.Held.GetValueOrDefault(group.Id)?.Holder.Committed ?? 0),
-                waiting);
+            var step = _departure.Look(_engine.Now, _remaining.Count, CountWrites(), waiting);
             if (step == DepartureStep.Done) Unsaved.AddRange(_remaining.Where(HasLostItsLease).Select(one => one.Context.GrainId));
             if (_departure.Version != before)
                 foreach (var group in _groups) group.Wake();

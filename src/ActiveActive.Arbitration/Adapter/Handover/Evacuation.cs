@@ -4,9 +4,10 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>What the moves of a stopping silo's groups have in common. Thread-safe.</summary>
 /// <param name="patience">How long grains may make no progress.</param>
+/// <param name="share">See <see cref="StopStep"/>.</param>
 /// <param name="beforeHandOver">Runs when a group's grains have saved.</param>
 /// <param name="late">Cancelled when the silo waits for its grains no longer.</param>
-internal sealed class Evacuation(TimeSpan patience, Func<HeldGroup, Task> beforeHandOver, CancellationToken late)
+internal sealed class Evacuation(TimeSpan patience, TimeSpan share, Func<HeldGroup, Task> beforeHandOver, CancellationToken late)
 {
     private const int GroupsAtOnce = 4;
 
@@ -16,6 +17,9 @@ internal sealed class Evacuation(TimeSpan patience, Func<HeldGroup, Task> before
     private int _unsaved;
 
     public TimeSpan Patience => patience;
+
+    /// <summary>A move and its lull must leave time for the grains that run here as guests, which save afterwards.</summary>
+    public TimeSpan Longest => 3 * patience < 1.5 * share ? 3 * patience : 1.5 * share;
 
     public CancellationToken Late => late;
 
@@ -48,10 +52,12 @@ internal sealed class Evacuation(TimeSpan patience, Func<HeldGroup, Task> before
         }
     }
 
+    public void Count(Deactivations grains) => Interlocked.Add(ref _unsaved, grains.Unsaved.Count);
+
     public Task OnDeactivatedAsync(HeldGroup held, Deactivations grains)
     {
         MakeRoom(held.Group);
-        Interlocked.Add(ref _unsaved, grains.Unsaved.Count);
+        Count(grains);
         grains.Abandon();
         return beforeHandOver(held);
     }

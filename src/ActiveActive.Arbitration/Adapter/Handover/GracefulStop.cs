@@ -17,7 +17,7 @@ internal sealed partial class GracefulStop(
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
 
-    private readonly ConcurrentQueue<HeldGroup> _followed = [];
+    private readonly ConcurrentQueue<(HeldGroup Held, long Committed)> _moved = [];
     private volatile bool _hasBegun;
     private volatile bool _hasLeft;
     private volatile bool _isOver;
@@ -30,6 +30,8 @@ internal sealed partial class GracefulStop(
 
     /// <summary>Whether it sends nothing any more.</summary>
     public bool IsOver => _isOver;
+
+    private bool HasFarSite => engine.Options.FarSite is var far && !far.IsNone && engine.IsFar(far);
 
     private OneWayCalls OneWay => field ??= services.GetRequiredService<OneWayCalls>();
 
@@ -92,12 +94,12 @@ internal sealed partial class GracefulStop(
             await engine.Locator.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var patience = share < engine.Options.DeactivationTimeout ? share : engine.Options.DeactivationTimeout;
-        var unsaved = await handOvers
-            .DeactivateAllAsync(patience, held => FeedFarSiteAsync(() => [held], patience, cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
+        var unsaved = await handOvers.DeactivateAllAsync(patience, share, BeforeHandOverAsync, cancellationToken).ConfigureAwait(false);
         Unfinished?.Add("grains that did not deactivate in time to save", unsaved);
 
-        await FeedFarSiteAsync(() => engine.Held.Values, patience, cancellationToken).ConfigureAwait(false);
+        await FeedFarSiteAsync(() => FarLag(engine.Held.Values), patience, cancellationToken).ConfigureAwait(false);
+        HeldGroup[] last;
+        lock (engine.Gate) last = [.. engine.Held.Values];
         engine.Leave();
         var limit = share < engine.Options.HandOverTimeout ? share : engine.Options.HandOverTimeout;
         if (!await WaitAsync(() => engine.HasEnded ? 0 : 1, limit, cancellationToken).ConfigureAwait(false))
@@ -105,7 +107,18 @@ internal sealed partial class GracefulStop(
         _hasLeft = true;
 
         // Also of groups that were handed over: their next holder may be stopping too.
-        Unfinished?.Add("strong writes that the far site may lack", FarLag(_followed.Distinct()));
+        if (HasFarSite)
+            Unfinished?.Add(
+                "strong writes that the far site may lack", FarLag(last) + FarLag(_moved.Where(one => !last.Contains(one.Held))));
+
+        // What the grains that go on as guests write later is for the next holder to ship.
+        Task BeforeHandOverAsync(HeldGroup held)
+        {
+            (HeldGroup, long) saved;
+            lock (engine.Gate) saved = (held, held.Holder.Committed);
+            _moved.Enqueue(saved);
+            return FeedFarSiteAsync(() => FarLag([saved]), patience, cancellationToken);
+        }
     }
 
     private async Task PassCallsOnAsync(CancellationToken cancellationToken)
@@ -135,16 +148,14 @@ internal sealed partial class GracefulStop(
     /// Any silo may turn out to be the city's last, and a cut needs all groups served. So each waits for a cut before it gives a group
     /// away, and until it leaves takes the groups of those that have had theirs.
     /// </summary>
-    private async Task FeedFarSiteAsync(Func<IEnumerable<HeldGroup>> holds, TimeSpan limit, CancellationToken cancellationToken)
+    private async Task FeedFarSiteAsync(Func<long> lag, TimeSpan limit, CancellationToken cancellationToken)
     {
         var far = engine.Options.FarSite;
-        if (far.IsNone || !engine.IsFar(far)) return;
+        if (!HasFarSite) return;
 
         var patience = engine.Options.HandOverTimeout + (2 * services.GetRequiredService<FarSiteOptions>().Interval);
-        await WaitAsync(() => engine.Stores.IsConnected(far) ? FarLag(holds()) : 0, patience < limit ? patience : limit, cancellationToken)
+        await WaitAsync(() => engine.Stores.IsConnected(far) ? lag() : 0, patience < limit ? patience : limit, cancellationToken)
             .ConfigureAwait(false);
-        lock (engine.Gate)
-            foreach (var held in holds()) _followed.Enqueue(held);
     }
 
     /// <summary>A silo that does not answer is not waited for.</summary>
@@ -169,9 +180,11 @@ internal sealed partial class GracefulStop(
         }
     }
 
-    private long FarLag(IEnumerable<HeldGroup> holds)
+    private long FarLag(IEnumerable<HeldGroup> holds) => FarLag(holds.Select(held => (held, held.Holder.Committed)));
+
+    private long FarLag(IEnumerable<(HeldGroup Held, long Committed)> holds)
     {
-        lock (engine.Gate) return holds.Sum(held => Math.Max(0, held.Holder.Committed - held.Far.Kept));
+        lock (engine.Gate) return holds.Sum(one => Math.Max(0, one.Committed - one.Held.Far.Kept));
     }
 
     /// <summary>Waits while a count reaches new lows.</summary>

@@ -11,6 +11,7 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
     private readonly HashSet<StrongActivation> _active = [];
     private readonly LinkedList<RunningCall> _ticks = [];
     private TaskCompletionSource? _changed;
+    private long _writes;
 
     public GroupId Id => sublease.Id;
 
@@ -34,6 +35,14 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
 
     /// <summary>Read them under the engine's lock.</summary>
     public IEnumerable<RunningCall> RunningCalls => _active.Where(one => one.Running > 0).SelectMany(one => one.Calls).Concat(_ticks);
+
+    /// <summary>How many writes its grains have begun while they were leaving, at whichever holder.</summary>
+    public long Writes => Interlocked.Read(ref _writes);
+
+    public void OnWrite()
+    {
+        if (IsLeaving) Interlocked.Increment(ref _writes);
+    }
 
     /// <inheritdoc cref="GroupAdmission.TryActivate"/>
     public bool TryAdd(StrongActivation activation)

@@ -16,10 +16,12 @@ internal sealed partial class GroupHandOvers
 
     /// <summary>Deactivates the grains of all groups for good, also of those that this silo is given later.</summary>
     /// <param name="patience">How long grains may make no progress.</param>
+    /// <param name="share">See <see cref="StopStep"/>.</param>
     /// <param name="beforeHandOver">Runs when the grains of a group that moves by itself have saved.</param>
     /// <param name="cancellationToken">The stop's deadline.</param>
     /// <returns>How many could not save.</returns>
-    public async Task<int> DeactivateAllAsync(TimeSpan patience, Func<HeldGroup, Task> beforeHandOver, CancellationToken cancellationToken)
+    public async Task<int> DeactivateAllAsync(
+        TimeSpan patience, TimeSpan share, Func<HeldGroup, Task> beforeHandOver, CancellationToken cancellationToken)
     {
         engine.Step(now =>
         {
@@ -29,7 +31,7 @@ internal sealed partial class GroupHandOvers
 
         // Not disposed of: grains that are still deactivating have its token.
         var late = new CancellationTokenSource();
-        var stop = new Evacuation(patience, beforeHandOver, late.Token);
+        var stop = new Evacuation(patience, share, beforeHandOver, late.Token);
         Deactivations? rest;
         do
         {
@@ -96,6 +98,8 @@ internal sealed partial class GroupHandOvers
         if (await grains.RunAsync(Deactivations.Stopping, () => Deactivations.AtOnce, cancellationToken).ConfigureAwait(false))
             return grains;
 
+        Report(grains, stop.Patience);
+        stop.Count(grains);
         grains.End();
         _isEndingAll = false;
         foreach (var turn in _turns) turn.Release();

@@ -238,6 +238,7 @@ internal sealed partial class GroupHandOvers(
             new(admissions, engine.Clock.GetUtcNow().UtcTicks, engine.Now, move.Patience)
             {
                 IsOptional = move.IsOptional,
+                Longest = move.Stop?.Longest ?? 3 * move.Patience,
                 MayStay = recalls || move.Stop is null ? null : others.Admission,
                 Recalled = RostersOf(recalls ? [group] : []),
             })

@@ -168,6 +168,8 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
         Engine.Pacer.Post(Pacer.Deactivations, Leave);
     }
 
+    public void OnWrite() => activation.Group.OnWrite();
+
     public void OnHoldEnded() => _records?.OnHoldEnded();
 
     /// <summary>Frees the grain for its next activation, which has to see the writes that nobody has awaited.</summary>

@@ -54,6 +54,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     private readonly IGrainContext _context;
     private readonly DeclaredStrongState<T> _state;
     private readonly GroupId _group;
+    private readonly GroupActivations? _neighbours;
     private StrongCell<T>? _cell;
     private Task? _attaching;
     private TransactionalAccess<T>? _access;
@@ -63,6 +64,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     {
         (_engine, _codec, _context, _state) = (engine, state.Codec, context, state);
         _group = engine.GroupOf(context.GrainId);
+        _neighbours = context.GetComponent<StrongActivation>()?.Group;
     }
 
     /// <inheritdoc/>
@@ -263,6 +265,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
                     TransactionRefusal.CannotTakePart,
                     $"an ordinary write to '{Name}' of {_context.GrainId} would wait for the transaction that has called it and holds the "
                     + "state's lock. Mark the method [Transaction(TransactionOption.Join)], or call it after the transaction.");
+            _neighbours?.OnWrite();
             return await _cell.RunAsync(operation, cancellationToken);
         }
         catch (ActiveActiveException error)

@@ -28,7 +28,12 @@ internal sealed class ActivationRecords(ActivationLease lease, CellLoader cells,
 
     public override async Task<RecordAnswer> RunAsync(RecordRequest request)
     {
-        if (request.Writes) _writes++;
+        if (request.Writes)
+        {
+            _writes++;
+            lease.OnWrite();
+        }
+
         OutcomeUnknownException? unanswered = null;
         try
         {

@@ -12,7 +12,7 @@ internal sealed class Lull(MonotonicTime since, TimeSpan patience)
     public static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(1);
 
     private readonly HashSet<(GrainId Grain, string Method)> _heldAtGrain = [];
-    private readonly HashSet<string> _heldInGroup = new(StringComparer.Ordinal);
+    private readonly HashSet<(GrainType Class, string Method)> _heldInGroup = [];
     private readonly MonotonicTime _since = since;
 
     /// <summary>A call that began by then has to end or to turn out slow.</summary>
@@ -27,7 +27,7 @@ internal sealed class Lull(MonotonicTime since, TimeSpan patience)
     /// <summary>Whether a call waits for the group's next holder. One that a running call may be waiting for never does.</summary>
     public bool HoldsBack(in CallFacts call) =>
         call is { Caller: Caller.Silo or Caller.Router, WorkBegan: null or long.MaxValue, IsOfProtocol: false, Method: { } method }
-        && (_heldInGroup.Contains(method) || _heldAtGrain.Contains((call.Grain, method)));
+        && (_heldInGroup.Contains((call.Grain.Type, method)) || _heldAtGrain.Contains((call.Grain, method)));
 
     public LullStep Look(MonotonicTime now, IEnumerable<RunningCall> running)
     {
@@ -38,8 +38,8 @@ internal sealed class Lull(MonotonicTime since, TimeSpan patience)
             if (now - call.Since < SlowAfter) continue;
             _heldAtGrain.Add((call.Grain, call.Method));
 
-            // Slow calls of this method keep coming, and may go to any grain.
-            if (call.Since > _since) _heldInGroup.Add(call.Method);
+            // Slow calls of this method keep coming, and may go to any grain of its class.
+            if (call.Since > _since) _heldInGroup.Add((call.Grain.Type, call.Method));
         }
 
         Slowest = now - oldest?.Since >= SlowAfter ? oldest : null;
