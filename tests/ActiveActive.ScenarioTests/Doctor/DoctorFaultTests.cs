@@ -1,6 +1,7 @@
 using ActiveActive.Arbitration;
 using ActiveActive.EventHubs;
 using ActiveActive.Gateway.Admin.Doctor;
+using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
@@ -41,6 +42,24 @@ public sealed class DoctorFaultTests
             Measured.Read(gateway, "activeactive.doctor.loss_safe").GetValueOrDefault("b") == 1
             && Measured.Read(gateway, "activeactive.doctor.backup.time").GetValueOrDefault("") == began.ToUnixTimeSeconds());
         Assert.Equal(0, Measured.Read(gateway, "activeactive.doctor.loss_safe")["a"]);
+    }
+
+    /// <summary>O12: gateways exchange their reports only once a second.</summary>
+    [Fact]
+    public async Task OtherGateway_ThatHasJustChanged_IsAskedAnew()
+    {
+        var status = 500;
+        await using var other = StubServer.Create();
+        other.MapPost("/admin/traffic/exchange", () => Results.StatusCode(Volatile.Read(ref status)));
+        await other.StartAsync(TestContext.Current.CancellationToken);
+        await using var world = await Examined.StartAsync($"Gateway:Peers:gateway-b={other.Urls.Single()}");
+        var exchange = world.Gateway.Host.Public.Services.GetRequiredService<PolicyExchange>();
+        await Until.TrueAsync("an exchange", () => exchange.Peers[0].Error == "it answered 500.");
+
+        Volatile.Write(ref status, 503);
+
+        var finding = Assert.Single((await world.AskAsync()).Findings, one => one.Kinds.Contains("GatewayDown"));
+        Assert.DoesNotContain("answered 500", finding.What, StringComparison.Ordinal);
     }
 
     /// <summary>F15: the site link works, so the other site answers every question about its progress, with no progress.</summary>

@@ -70,7 +70,8 @@ internal sealed partial class DoctorJson : JsonSerializerContext;
 /// <summary>Queries every source and reports what is wrong. All viewers share the result.</summary>
 internal sealed class DoctorReader(
     TrafficReader traffic, WorldReader world, ReplicationSites replication, OwnershipSites ownership, DrillBoard drills,
-    SiteCheckups checkups, ApplicationCheckups servers, GatewayReporter reporter, TimeProvider time, ControlClient? control = null)
+    SiteCheckups checkups, ApplicationCheckups servers, GatewayReporter reporter, PolicyExchange peers, TimeProvider time,
+    ControlClient? control = null)
 {
     private readonly SharedAnswer<DoctorDocument> _answer = new(time);
 
@@ -84,6 +85,9 @@ internal sealed class DoctorReader(
             world.ReadAsync(CancellationToken.None), replication.ReadAsync(CancellationToken.None),
             ownership.ReadAsync(CancellationToken.None));
         var (drill, checkedUp, probed) = (DrillAsync(), checkups.ReadAsync(CancellationToken.None), servers.ReadAsync());
+
+        // A gateway that has just ended must not count as the one that would survive (O12).
+        await peers.RefreshAsync();
         var found = new Examination(time.GetUtcNow())
         {
             Traffic = traffic.Read(), World = await TryAsync("what runs", seen),

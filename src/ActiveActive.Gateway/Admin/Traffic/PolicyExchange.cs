@@ -48,6 +48,9 @@ internal sealed partial class PolicyExchange : BackgroundService
     /// <summary>What is known of the other gateways, in ordinal order of their names.</summary>
     public IReadOnlyList<PeerReport> Peers => [.. _peers.Values.OrderBy(p => p.Peer, StringComparer.Ordinal)];
 
+    /// <summary>Brings <see cref="Peers"/> up to date, which may be a period old. Never throws.</summary>
+    public Task RefreshAsync() => Task.WhenAll(_settings.Peers.Select(peer => ExchangeAsync(peer.Key, UrlOf(peer.Value), default)));
+
     /// <inheritdoc/>
     public override void Dispose()
     {
@@ -57,7 +60,9 @@ internal sealed partial class PolicyExchange : BackgroundService
 
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(_settings.Peers.Select(peer => RunAsync(peer.Key, new Uri(peer.Value, "admin/traffic/exchange"), stoppingToken)));
+        Task.WhenAll(_settings.Peers.Select(peer => RunAsync(peer.Key, UrlOf(peer.Value), stoppingToken)));
+
+    private static Uri UrlOf(Uri peer) => new(peer, "admin/traffic/exchange");
 
     private async Task RunAsync(string name, Uri url, CancellationToken stop)
     {
