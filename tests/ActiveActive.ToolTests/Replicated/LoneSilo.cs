@@ -29,7 +29,7 @@ internal sealed class LoneSilo : IAsyncDisposable
     {
         _services = new ServiceCollection().AddMetrics().AddLogging().AddSingleton<StateKinds>().AddSingleton<BothSitesWarnings>()
             .AddSingleton(new GrainTypeResolver([], null!)).AddSingleton(services => new UndeclaredStates(services, TimeProvider.System))
-            .AddSingleton(Stub<ISiteLink>.Of(
+            .AddSingleton<SiloStop>().AddSingleton(Stub<ISiteLink>.Of(
                 (method, _) => method.Name == "get_IsEnabled" ? false : throw new NotSupportedException(method.Name)))
                 .BuildServiceProvider();
         var options = new ReplicationOptions

@@ -54,7 +54,6 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     private readonly IGrainContext _context;
     private readonly DeclaredStrongState<T> _state;
     private readonly GroupId _group;
-    private readonly GroupActivations? _neighbours;
     private StrongCell<T>? _cell;
     private Task? _attaching;
     private TransactionalAccess<T>? _access;
@@ -64,8 +63,10 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     {
         (_engine, _codec, _context, _state) = (engine, state.Codec, context, state);
         _group = engine.GroupOf(context.GrainId);
-        _neighbours = context.GetComponent<StrongActivation>()?.Group;
     }
+
+    /// <summary>Those of its grain's group, which count its writes while they leave.</summary>
+    public GroupActivations? Residents { private get; init; }
 
     /// <inheritdoc/>
     public bool IsReady => _cell is { Held.IsServing: true };
@@ -265,7 +266,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
                     TransactionRefusal.CannotTakePart,
                     $"an ordinary write to '{Name}' of {_context.GrainId} would wait for the transaction that has called it and holds the "
                     + "state's lock. Mark the method [Transaction(TransactionOption.Join)], or call it after the transaction.");
-            _neighbours?.OnWrite();
+            Residents?.OnWrite();
             return await _cell.RunAsync(operation, cancellationToken);
         }
         catch (ActiveActiveException error)

@@ -28,7 +28,8 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         if (metadata.ImportFrom is { } provider && codec is JsonStrongStateCodec json) codec = json.After(provider);
         var declared = new DeclaredStrongState<T>(context, metadata, codec) { Kinds = services.GetService<IStateKinds>() };
         var activation = context.GetComponent<StrongActivation>()!;
-        if (form == StrongStateForm.Strong) return Attach(new StrongStateFacet<T>(engine, context, declared), activation, metadata);
+        if (form == StrongStateForm.Strong)
+            return Attach(new StrongStateFacet<T>(engine, context, declared) { Residents = activation.Group }, activation, metadata);
         var leased =
             new LeasedState<T>(activation, declared, engine.Cells, engine.Transactions.Participants, engine.Options) { Form = form };
         Attach(leased, activation, metadata);
