@@ -83,7 +83,7 @@ internal sealed class LinkCredentials
     {
         try
         {
-            var own = X509Certificate2.CreateFromPemFile(options.CertificateFile, options.PrivateKeyFile);
+            var own = PemPair.Read(options.CertificateFile, options.PrivateKeyFile);
 
             // Schannel cannot use a key that lives in memory only.
             return OperatingSystem.IsWindows() ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;

@@ -52,7 +52,7 @@ public sealed class SiteLinkAuthority : IDisposable
     /// <summary>Reads an authority from its PEM texts.</summary>
     /// <exception cref="CryptographicException">The texts are not a certificate and its key.</exception>
     public static SiteLinkAuthority FromPem(string certificatePem, string privateKeyPem) =>
-        new(X509Certificate2.CreateFromPem(certificatePem, privateKeyPem));
+        new(PemPair.Parse(certificatePem, privateKeyPem));
 
     /// <summary>Issues a certificate that lets its holder speak for a site, as client and as server.</summary>
     /// <param name="site">The site.</param>

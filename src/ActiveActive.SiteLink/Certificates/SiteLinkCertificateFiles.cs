@@ -81,7 +81,7 @@ public sealed record SiteLinkCertificateFiles(string CertificateFile, string Pri
         if (File.ReadAllText(AuthorityFile) != authority.CertificatePem) return false;
         try
         {
-            using var certificate = X509Certificate2.CreateFromPemFile(CertificateFile, PrivateKeyFile);
+            using var certificate = PemPair.Read(CertificateFile, PrivateKeyFile);
             return SiteIdentity.TryRead(certificate, out var named, out _) && named == site
                 && new DateTimeOffset(certificate.NotAfter) - now > RenewBefore;
         }

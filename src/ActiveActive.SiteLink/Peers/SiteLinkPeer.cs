@@ -198,7 +198,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
     {
         try
         {
-            while (true) await ConnectAndKeepAsync(_stopped.Token).ConfigureAwait(false);
+            while (true) await SurviveAsync(ConnectAndKeepAsync(_stopped.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -206,6 +206,20 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
         }
 
         Publish(null)?.End("this silo is stopping");
+    }
+
+    /// <summary>No failure may end the loop: the silo would never connect again.</summary>
+    private async Task SurviveAsync(Task connection)
+    {
+        try
+        {
+            await connection.ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not OperationCanceledException || !_stopped.IsCancellationRequested)
+        {
+            LogFailed(error, Site);
+            await PauseAsync(_context.Options.ReconnectMaxDelay, _stopped.Token).ConfigureAwait(false);
+        }
     }
 
     private async Task ConnectAndKeepAsync(CancellationToken stopped)
@@ -368,4 +382,7 @@ internal sealed partial class SiteLinkPeer : ISiteLinkPeer, IStalledCalls, IAsyn
 
     [LoggerMessage(4, LogLevel.Information, "site link to site {Peer}: {Endpoint} is about to stop, switching to another endpoint")]
     private partial void LogGoAway(SiteId peer, Uri endpoint);
+
+    [LoggerMessage(5, LogLevel.Error, "site link to site {Peer} has failed unexpectedly, and is connected anew")]
+    private partial void LogFailed(Exception error, SiteId peer);
 }

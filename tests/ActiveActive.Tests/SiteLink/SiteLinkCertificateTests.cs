@@ -42,6 +42,18 @@ public sealed class SiteLinkCertificateTests
     }
 
     [Fact]
+    public void Ensure_KeyOfAnotherCertificate_IssuesBothAnew()
+    {
+        var files = SiteLinkCertificateFiles.Ensure(_folder, [A, B], [], _time);
+        File.Copy(files[B].PrivateKeyFile, files[A].PrivateKeyFile, overwrite: true);
+
+        SiteLinkCertificateFiles.Ensure(_folder, [A], [], _time);
+
+        using var certificate = X509Certificate2.CreateFromPemFile(files[A].CertificateFile, files[A].PrivateKeyFile);
+        Assert.True(certificate.HasPrivateKey);
+    }
+
+    [Fact]
     public void Ensure_SecondCall_ChangesNothing()
     {
         var before = Texts(SiteLinkCertificateFiles.Ensure(_folder, [A], [], _time)[A]);

@@ -217,6 +217,25 @@ public sealed class SiteLinkSecurityTests
         Assert.Equal(1, (await pair.Peer.CallAsync("sitelink.echo", new byte[1], Deadline)).Length);
     }
 
+    /// <summary>O13: a renewal replaces two files, and the silo may look between them.</summary>
+    [Fact]
+    public async Task Certificates_KeyIsReplacedFirst_AreTakenUpOnceTheyMatch()
+    {
+        await using var pair = await LinkPair.StartAsync();
+        using var authority = SiteLinkAuthority.FromPem(
+            File.ReadAllText(pair.Files[A].AuthorityFile), File.ReadAllText(Path.Combine(pair.CertificateFolder, "authority.key")));
+        var renewed = authority.Issue(A, [], pair.Clock.GetUtcNow().AddHours(-1), pair.Clock.GetUtcNow().AddDays(100));
+        File.WriteAllText(pair.Files[A].PrivateKeyFile, renewed.PrivateKeyPem);
+        pair.Clock.Advance(TimeSpan.FromSeconds(1));
+        await pair.Dialling.Events.WaitAsync<SiteLinkEvent.CertificatesRejected>();
+
+        File.WriteAllText(pair.Files[A].CertificateFile, renewed.CertificatePem);
+        pair.Clock.Advance(TimeSpan.FromSeconds(1));
+
+        await pair.Dialling.Events.WaitAsync<SiteLinkEvent.CertificatesLoaded>(e => e.Version == 2);
+        await pair.Answering.Events.WaitAsync<SiteLinkEvent.Released>();
+    }
+
     [Fact]
     public async Task Start_CertificateOfAnotherSite_FailsAndSaysWhatToDo()
     {
