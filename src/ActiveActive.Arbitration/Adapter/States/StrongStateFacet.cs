@@ -92,7 +92,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     /// <inheritdoc/>
     public T Value => Readable().Value;
 
-    private TransactionalAccess<T> Access => _access ??= new(_context, this, _codec, _engine.Format);
+    private TransactionalAccess<T> Access => _access ??= TransactionalAccess<T>.Open(_context, this, _codec, _engine.Format);
 
     public bool IsNew => Require().IsNew;
 

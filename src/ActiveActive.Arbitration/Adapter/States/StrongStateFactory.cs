@@ -34,10 +34,7 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
             new LeasedState<T>(activation, declared, engine.Cells, engine.Transactions.Participants, engine.Options) { Form = form };
         Attach(leased, activation, metadata);
         if (form == StrongStateForm.Transactional)
-        {
-            DirectoryEntries.Outlive(context);
-            return new StrongTransactionalState<T>(new(context, leased, codec, engine.Format));
-        }
+            return new StrongTransactionalState<T>(TransactionalAccess<T>.Open(context, leased, codec, engine.Format));
 
         var persistent = new StrongPersistentState<T>(leased, codec, context);
         if (activation.Lease is { IsResident: false }) context.ObservableLifecycle.AddMigrationParticipant(persistent);

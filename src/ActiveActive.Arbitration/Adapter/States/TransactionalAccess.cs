@@ -15,13 +15,19 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
 
     private string Name => $"{grain.GrainId}|{state.Name}";
 
+    /// <summary>The activation will have locks from now on, so it has to outlive its entry in Orleans' directory.</summary>
+    public static TransactionalAccess<T> Open(IGrainContext grain, IStrongFacet state, IStrongStateCodec codec, StrongFormat format)
+    {
+        DirectoryEntries.Outlive(grain);
+        return new(grain, state, codec, format);
+    }
+
     /// <param name="attempt">The ambient transaction, which is told of the lock.</param>
     /// <param name="writes">Whether to keep the state that the operation returns.</param>
     /// <param name="operation">Gets the state as the transaction sees it.</param>
     public async Task<TResult> RunAsync<TResult>(TransactionInfo attempt, bool writes, Func<T, (T State, TResult Result)> operation)
     {
         Require(attempt, writes);
-        DirectoryEntries.Outlive(grain);
         var received = writes && CommitScope.Of(grain) is { } scope ? await scope.JoinAsync(attempt.TransactionId) : Envelope.None;
         LockHolder holder;
         ReadOnlyMemory<byte> stored;
