@@ -99,6 +99,9 @@ public sealed class SiteLinkOptions
     /// <summary>How long a replaced connection may finish its calls before it is closed: 0 to 5 min, default 10 s.</summary>
     public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long a stop waits for the other sites, given that phase's share of its time.</summary>
+    internal TimeSpan DrainWithin(TimeSpan share) => share < DrainTimeout ? share : DrainTimeout;
+
     /// <summary>Whether a request may join what is queued. One that exceeds the queue by itself could otherwise never be sent.</summary>
     internal bool AdmitsToQueue(long queuedBytes, int requestBytes) =>
         requestBytes > MaxQueuedBytes ? queuedBytes < MaxQueuedBytes : queuedBytes + requestBytes <= MaxQueuedBytes;

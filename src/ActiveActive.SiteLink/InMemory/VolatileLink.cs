@@ -78,8 +78,8 @@ internal sealed partial class VolatileLink(
     {
         links.Remove(this);
         OnVisitEnded();
-        var limit = share < options.DrainTimeout ? share : options.DrainTimeout;
-        await _drained.Task.WaitAsync(limit, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _drained.Task.WaitAsync(options.DrainWithin(share), time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _gone.CancelAsync().ConfigureAwait(false);
     }
 

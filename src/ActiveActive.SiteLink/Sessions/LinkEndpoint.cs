@@ -74,8 +74,7 @@ internal sealed partial class LinkEndpoint : IDisposable
         if (!_sessions.IsEmpty)
         {
             using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            var limit = share < _context.Options.DrainTimeout ? share : _context.Options.DrainTimeout;
-            var late = Task.Delay(limit, _context.Time, enough.Token);
+            var late = Task.Delay(_context.Options.DrainWithin(share), _context.Time, enough.Token);
             await Task.WhenAny(emptied.Task, late, WhenIdleAsync(enough.Token)).ConfigureAwait(false);
             await enough.CancelAsync().ConfigureAwait(false);
         }

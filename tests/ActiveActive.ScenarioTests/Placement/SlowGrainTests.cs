@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.Sharing;
 
@@ -153,6 +154,45 @@ public sealed class SlowGrainTests
         _released.SetResult();
 
         Assert.Equal((true, "0", "b"), (await move, await poll, await next));
+    }
+
+    /// <summary>One-way calls stand for all that a lull never holds back, such as a shared grain's long polls.</summary>
+    [Fact]
+    public async Task Move_OfAGroupWhosePollsCannotBeHeldBack_StopsThemAtItsNextTry()
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var (first, next, firstEnds) = (sites.Grains.Script<Declared>("first"), sites.Grains.Script<Declared>("next"), new Signal());
+        var (runtime, away) = (sites.RuntimeOf(sites.Holder), new Destination(sites.Sites.B.Id));
+        var group = runtime.Placed[Group];
+        await sites.ActivateAsync(sites.Holder, first);
+        await sites.ActivateAsync(sites.Holder, next);
+        await first.SendAsync(async g =>
+        {
+            await firstEnds.WaitAsync();
+            return await g.IncrementAsync();
+        });
+        await Until.TrueAsync("the first poll to run", () => group.Find(one => one.Running > 0) is not []);
+        var failed = runtime.HandOvers.TryMoveAsync(Group, [away]);
+        await WhenSeenAsSlowAsync(group);
+        await next.SendAsync(g => SlowlyAsync(g.IncrementAsync));
+        var poll = new CallFacts(next.Grain.GetGrainId(), Caller.Router) { Method = "SendAsync" };
+        await WhenLullAsync("the next poll to be seen as slow", lull => lull.HoldsBack(poll));
+        firstEnds.SetResult();
+        await WhenLullAsync("the first poll to be seen to end", lull => lull.IsPolled);
+        sites.Sites.A.Clock.Advance(TimeSpan.FromSeconds(44.5));
+        Assert.False(await failed);
+
+        var move = runtime.HandOvers.TryMoveAsync(Group, [away]);
+        await Until.TrueAsync("the group to begin to leave", () => group.IsLeaving);
+        _released.SetResult();
+
+        Assert.True(await move);
+        Assert.Equal("b", await next.ReadAsync(SiteOf));
+
+        Task WhenLullAsync(string what, Predicate<Lull> holds) => Until.TrueAsync(what, () =>
+        {
+            lock (runtime.Engine.Gate) return holds(group.Admission.Lull!);
+        });
     }
 
     private static string SiteOf(Scripted grain) => grain.Services.GetRequiredService<ISiteIdentity>().Site.Value;

@@ -49,6 +49,19 @@ public sealed class LullTests
     }
 
     [Fact]
+    public void IsPolled_OnlyOnceACallOfItsMethodHasEndedAndANewOneIsSlow()
+    {
+        _lull.Look(At(102), [Polling(Room, 100.5)]);
+        Assert.False(_lull.IsPolled);
+
+        _lull.Look(At(110), [Polling(Other, 108) with { Method = "Report" }]);
+        Assert.False(_lull.IsPolled);
+
+        _lull.Look(At(112), [Polling(Other, 109)]);
+        Assert.True(_lull.IsPolled);
+    }
+
+    [Fact]
     public void HoldsBack_ACallThatAGrainAwaitsOrNobodyRepeats_Never()
     {
         _lull.Look(At(100), [Polling(Room, 95)]);

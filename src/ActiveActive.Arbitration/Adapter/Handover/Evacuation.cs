@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Threading.Channels;
 
 namespace ActiveActive.Arbitration;
 
@@ -9,17 +10,18 @@ namespace ActiveActive.Arbitration;
 /// <param name="late">Cancelled when the silo waits for its grains no longer.</param>
 internal sealed class Evacuation(TimeSpan patience, TimeSpan share, Func<HeldGroup, Task> beforeHandOver, CancellationToken late)
 {
-    private const int GroupsAtOnce = 4;
-
     private readonly ConcurrentDictionary<HeldGroup, bool> _tried = [];
-    private readonly HashSet<GroupId> _moving = [];
-    private readonly Queue<(GroupId Group, TaskCompletionSource Room)> _waiting = [];
+    private readonly ConcurrentDictionary<GroupId, bool> _moving = [];
+
+    /// <summary>One item for each group that is deactivating its grains.</summary>
+    private readonly Channel<GroupId> _room = Channel.CreateBounded<GroupId>(4);
+
     private int _unsaved;
 
     public TimeSpan Patience => patience;
 
     /// <summary>A move and its lull must leave time for the grains that run here as guests, which save afterwards.</summary>
-    public TimeSpan Longest => 3 * patience < 1.5 * share ? 3 * patience : 1.5 * share;
+    public TimeSpan Limit => 1.5 * share;
 
     public CancellationToken Late => late;
 
@@ -31,25 +33,16 @@ internal sealed class Evacuation(TimeSpan patience, TimeSpan share, Func<HeldGro
     public bool HasTried(HeldGroup held) => _tried.ContainsKey(held);
 
     /// <summary>Waits until few enough groups are deactivating their grains. Then it needs a <see cref="MakeRoom"/>.</summary>
-    public Task WaitForRoomAsync(GroupId group)
+    public async Task WaitForRoomAsync(GroupId group)
     {
-        lock (_moving)
-        {
-            var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _waiting.Enqueue((group, room));
-            Admit();
-            return room.Task;
-        }
+        await _room.Writer.WriteAsync(group, CancellationToken.None).ConfigureAwait(false);
+        if (!_moving.TryAdd(group, true)) _room.Reader.TryRead(out _);
     }
 
     /// <summary>The group's grains have left, but for slow ones. Safe to call again.</summary>
     public void MakeRoom(GroupId group)
     {
-        lock (_moving)
-        {
-            _moving.Remove(group);
-            Admit();
-        }
+        if (_moving.TryRemove(group, out _)) _room.Reader.TryRead(out _);
     }
 
     public void Count(Deactivations grains) => Interlocked.Add(ref _unsaved, grains.Unsaved.Count);
@@ -60,14 +53,5 @@ internal sealed class Evacuation(TimeSpan patience, TimeSpan share, Func<HeldGro
         Count(grains);
         grains.Abandon();
         return beforeHandOver(held);
-    }
-
-    private void Admit()
-    {
-        while (_moving.Count < GroupsAtOnce && _waiting.TryDequeue(out var next))
-        {
-            _moving.Add(next.Group);
-            next.Room.SetResult();
-        }
     }
 }

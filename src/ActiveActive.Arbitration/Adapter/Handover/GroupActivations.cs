@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission admission, IOwnershipSteps engine)
 {
     private readonly HashSet<StrongActivation> _active = [];
-    private readonly LinkedList<RunningCall> _ticks = [];
+    private readonly HashSet<RunningTick> _ticks = [];
     private TaskCompletionSource? _changed;
     private long _writes;
 
@@ -34,7 +34,8 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
     public IReadOnlyCollection<StrongActivation> Active => _active;
 
     /// <summary>Read them under the engine's lock.</summary>
-    public IEnumerable<RunningCall> RunningCalls => _active.Where(one => one.Running > 0).SelectMany(one => one.Calls).Concat(_ticks);
+    public IEnumerable<RunningCall> RunningCalls =>
+        _active.Where(one => one.Running > 0).SelectMany(one => one.Calls).Concat(_ticks.SelectMany(tick => tick.Calls));
 
     /// <summary>How many writes its grains have begun while they were leaving, at whichever holder.</summary>
     public long Writes => Interlocked.Read(ref _writes);
@@ -65,22 +66,23 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
     }
 
     /// <inheritdoc cref="GroupAdmission.TryBeginTick"/>
-    public bool TryBeginTick()
-    {
-        lock (engine.Gate) return Admission.TryBeginTick();
-    }
-
-    /// <summary>Names the grain of a tick that has begun. It may run in any silo.</summary>
-    public LinkedListNode<RunningCall> NameTick(GrainId grain)
-    {
-        lock (engine.Gate) return _ticks.AddLast(new RunningCall(grain, "a reminder", engine.Now));
-    }
-
-    public void EndTick(LinkedListNode<RunningCall>? named = null)
+    /// <returns>Null if it may not.</returns>
+    public RunningTick? TryBeginTick()
     {
         lock (engine.Gate)
         {
-            if (named is not null) _ticks.Remove(named);
+            if (!Admission.TryBeginTick()) return null;
+            var tick = new RunningTick(engine.Now);
+            _ticks.Add(tick);
+            return tick;
+        }
+    }
+
+    public void EndTick(RunningTick tick)
+    {
+        lock (engine.Gate)
+        {
+            _ticks.Remove(tick);
             Admission.OnEnded();
         }
     }
@@ -126,4 +128,13 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
             : lease is { IsResident: true, State: BookingState.Admitted } ? facts with { Holder = lease.Held.Holder }
             : facts with { Sublease = (sublease.Machine.StandingOf(lease, engine.Machine, engine.Now), sublease.Machine.Location) };
     }
+}
+
+/// <summary>A reminder that is firing. Its grain may run in any silo.</summary>
+internal sealed class RunningTick(MonotonicTime since)
+{
+    /// <summary>Its key in the <see cref="ReminderTable"/>; null until it has been taken from there. Only a move parses it.</summary>
+    public string? Key { get; set; }
+
+    public IEnumerable<RunningCall> Calls => Key is { } key ? [new(ReminderTable.Read(key).Grain, "a reminder", since)] : [];
 }

@@ -61,15 +61,15 @@ internal sealed partial class GroupHandOvers
     {
         if (!stop.TryBegin(held) || FindSuccessor(held.Group) is not { } to) return;
         var move = new Move(to, Deactivations.Stopping, stop.Patience) { Stop = stop };
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.OwnershipLost, cancellationToken);
+        using var lull = FindLull(held, move, cancellationToken);
         try
         {
-            await FindLullAsync(held.Group, move, ended.Token).ConfigureAwait(false);
+            await lull.Outcome.ConfigureAwait(false);
             if (groups.Concat(placed).Sum(each => each.Admission.Busy) > ManyGrains)
                 await stop.WaitForRoomAsync(held.Group).ConfigureAwait(false);
 
             // The first choice may have begun to stop meanwhile.
-            if (!ended.IsCancellationRequested && FindSuccessor(held.Group) is { } now)
+            if (!held.IsClosed && !cancellationToken.IsCancellationRequested && FindSuccessor(held.Group) is { } now)
                 await MoveInTurnAsync(held, move with { To = now }).ConfigureAwait(false);
         }
         catch (ActiveActiveException error)
@@ -79,7 +79,6 @@ internal sealed partial class GroupHandOvers
         finally
         {
             stop.MakeRoom(held.Group);
-            await ended.CancelAsync().ConfigureAwait(false);
         }
     }
 

@@ -29,6 +29,9 @@ internal sealed partial class GroupHandOvers(
     /// <summary>How often in a row each group has stayed after its grains had begun to deactivate. Changed in its turn.</summary>
     private readonly int[] _failures = new int[groups.Count];
 
+    /// <summary>Whether a group's last lull ended with <see cref="Lull.IsPolled"/>. Its next move to another site needs none.</summary>
+    private readonly bool[] _isPolled = new bool[groups.Count];
+
     private int _underWay;
 
     /// <summary>Whether it holds a group for which it knows no successor in this site.</summary>
@@ -42,16 +45,10 @@ internal sealed partial class GroupHandOvers(
         // A silo that has just joined is not known until the arbiter is read.
         if (TargetOf(held.Group, new(to)) is null) await engine.Locator.RefreshAsync().ConfigureAwait(false);
         var move = new Move(new(to), Moving, engine.Options.DeactivationTimeout);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.OwnershipLost);
-        try
-        {
-            if (TargetOf(held.Group, move.To) is not null) await FindLullAsync(held.Group, move, ended.Token).ConfigureAwait(false);
-            await MoveInTurnAsync(held, move).ConfigureAwait(false);
-        }
-        finally
-        {
-            await ended.CancelAsync().ConfigureAwait(false);
-        }
+        if (TargetOf(held.Group, move.To) is null) throw Impossible(held.Group, to);
+        using var lull = FindLull(held, move);
+        await lull.Outcome.ConfigureAwait(false);
+        await MoveInTurnAsync(held, move).ConfigureAwait(false);
     }
 
     /// <summary>Gives a group to the silo of this site that should have it, unless that would cut work off. Never throws.</summary>
@@ -70,23 +67,21 @@ internal sealed partial class GroupHandOvers(
         if (engine.FindHeld(group) is not { } held || Array.Find(choices, choice => TargetOf(group, choice) is not null) is not { } to)
             return false;
 
-        var move = Optional(group, to);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(held.OwnershipLost);
-        try
-        {
-            var lull = FindLullAsync(group, move, ended.Token);
-            await ((Task)lull).WaitAsync(Lull.SlowAfter / 2, engine.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var isPolled = Interlocked.Exchange(ref _isPolled[group.Value], false) && to.Site != engine.Site;
+        var move = Optional(group, to, isPolled);
+        using var lull = isPolled ? null : FindLull(held, move);
+        if (lull is not null)
+            await ((Task)lull.Outcome).WaitAsync(Lull.SlowAfter / 2, engine.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // Groups are chosen one at a time, and the next need not wait for this one.
-            if (!lull.IsCompleted) engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
-            if (await lull.ConfigureAwait(false) is not { } obstacle) return await TryMoveAsync(held, move).ConfigureAwait(false);
-            PutOff(group, $"{obstacle}.");
-            return false;
-        }
-        finally
-        {
-            await ended.CancelAsync().ConfigureAwait(false);
-        }
+        // Groups are chosen one at a time, and the next need not wait for this one.
+        if (lull is not { Outcome.IsCompleted: true }) engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
+        if (lull is null || await lull.Outcome.ConfigureAwait(false) is not { } obstacle)
+            return await TryMoveAsync(held, move).ConfigureAwait(false);
+
+        // Not at once: the polls that the lull has held back could not wait for a departure too.
+        _isPolled[group.Value] = obstacle.IsPoll;
+        PutOff(group, $"{obstacle.Description}.");
+        return false;
     }
 
     /// <summary>Carries out a <see cref="RenewEpoch"/>. Never throws.</summary>
@@ -123,19 +118,20 @@ internal sealed partial class GroupHandOvers(
     private int ShareOfOne() => 16 + (Deactivations.AtOnce / _underWay);
 
     /// <summary>A grain that is slow to deactivate would keep its group from another site for ever, so later tries wait longer.</summary>
-    private Move Optional(GroupId group, Destination to)
+    private Move Optional(GroupId group, Destination to, bool isPolled)
     {
         var planned = new Move(to, Moving, engine.Options.DeactivationTimeout);
-        var waitsLonger = to.Site != engine.Site && _failures[group.Value] > 0 && 2 * planned.LullPatience > OptionalPatience;
-        return planned with { IsOptional = true, Patience = waitsLonger ? 2 * planned.LullPatience : OptionalPatience };
+        var longer = 2 * planned.LullPatience;
+        var waitsLonger = to.Site != engine.Site && (isPolled || _failures[group.Value] > 0) && longer > OptionalPatience;
+        return planned with { OptionalPatience = waitsLonger ? longer : OptionalPatience };
     }
 
     /// <summary>Under the engine's lock.</summary>
     private Roster[] RostersOf(IEnumerable<GroupId> recalled) =>
         [.. recalled.Where(engine.Held.ContainsKey).Select(engine.Machine.RosterOf).OfType<Roster>()];
 
-    private Task<string?> FindLullAsync(GroupId group, Move move, CancellationToken ended) =>
-        lulls.FindAsync(new(group, move.LullPatience, move.IsOptional), recalls: !KeepsGuests(group, move.To), ended);
+    private LullSearch FindLull(HeldGroup held, Move move, CancellationToken cancellationToken = default) => lulls.Find(
+        new(held.Group, move.LullPatience, move.IsOptional), !KeepsGuests(held.Group, move.To), held.OwnershipLost, cancellationToken);
 
     /// <summary>Takes the group's turn from its caller, and gives it back.</summary>
     private async Task AnswerRecallAsync(GroupId group, long since)
@@ -238,7 +234,7 @@ internal sealed partial class GroupHandOvers(
             new(admissions, engine.Clock.GetUtcNow().UtcTicks, engine.Now, move.Patience)
             {
                 IsOptional = move.IsOptional,
-                Longest = move.Stop?.Longest ?? 3 * move.Patience,
+                Limit = move.Stop?.Limit,
                 MayStay = recalls || move.Stop is null ? null : others.Admission,
                 Recalled = RostersOf(recalls ? [group] : []),
             })

@@ -12,24 +12,29 @@ internal sealed class Lulls(
     /// <summary>A move that is optional tries its luck with a call that is younger.</summary>
     private static readonly TimeSpan ObstacleAfter = TimeSpan.FromSeconds(2.5);
 
-    /// <summary>At the holder. Calls are held back until a departure begins, or <paramref name="ended"/>, or the time is up.</summary>
-    /// <returns>The call that is in the way; null if there is none.</returns>
-    public async Task<string?> FindAsync(LullRequest request, bool recalls, CancellationToken ended)
+    /// <summary>At the holder. Calls are held back until a departure begins, or the time is up, or the search is disposed of.</summary>
+    public LullSearch Find(LullRequest request, bool recalls, params ReadOnlySpan<CancellationToken> cancellationTokens)
+    {
+        var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationTokens);
+        return new(FindAsync(request, recalls, ended.Token), ended);
+    }
+
+    /// <summary>The same at a guest.</summary>
+    public Task<Obstacle?> FindAsGuestAsync(LullRequest request) =>
+        FindAmongAsync([placed[request.Group.Value]], request, CancellationToken.None);
+
+    private async Task<Obstacle?> FindAsync(LullRequest request, bool recalls, CancellationToken ended)
     {
         var number = request.Group.Value;
         string[] guests;
         lock (engine.Gate) guests = recalls ? [.. engine.Machine.RosterOf(request.Group)?.BusyGuests ?? []] : [];
         var own = FindAmongAsync(recalls ? [residents[number], placed[number]] : [residents[number]], request, ended);
         var obstacles = await Task.WhenAll(guests.Select(guest => AskAsync(guest, request, ended)).Prepend(own)).ConfigureAwait(false);
-        return Array.Find(obstacles, obstacle => obstacle is not null);
+        return obstacles.OfType<Obstacle>().MinBy(obstacle => obstacle.IsPoll);
     }
 
-    /// <summary>The same at a guest.</summary>
-    public Task<string?> FindAsGuestAsync(LullRequest request) =>
-        FindAmongAsync([placed[request.Group.Value]], request, CancellationToken.None);
-
     /// <summary>A guest that is silent, or of 0.2.0, is left to the departure.</summary>
-    private async Task<string?> AskAsync(string guest, LullRequest request, CancellationToken ended)
+    private async Task<Obstacle?> AskAsync(string guest, LullRequest request, CancellationToken ended)
     {
         var answer = silos.Value.At(SiloAddress.FromParsableString(guest)).FindLullAsync(request);
         answer.Ignore();
@@ -38,10 +43,10 @@ internal sealed class Lulls(
         return answer.IsCompletedSuccessfully ? await answer.ConfigureAwait(false) : null;
     }
 
-    private Task<string?> FindAmongAsync(GroupActivations[] groups, LullRequest request, CancellationToken ended)
+    private Task<Obstacle?> FindAmongAsync(GroupActivations[] groups, LullRequest request, CancellationToken ended)
     {
         var lull = new Lull(engine.Now, request.Patience) { IsOptional = request.IsOptional };
-        var found = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var found = new TaskCompletionSource<Obstacle?>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (engine.Gate)
             foreach (var group in groups) group.Admission.Lull = lull;
         WatchAsync(groups, lull, found, ended).Ignore();
@@ -49,7 +54,7 @@ internal sealed class Lulls(
     }
 
     /// <summary>It goes on after the lull is found, since other silos may need longer.</summary>
-    private async Task WatchAsync(GroupActivations[] groups, Lull lull, TaskCompletionSource<string?> found, CancellationToken ended)
+    private async Task WatchAsync(GroupActivations[] groups, Lull lull, TaskCompletionSource<Obstacle?> found, CancellationToken ended)
     {
         while (!ended.IsCancellationRequested && Look(groups, lull) is (not LullStep.TimeIsUp and var step, var grains))
         {
@@ -61,7 +66,7 @@ internal sealed class Lulls(
             foreach (var group in groups.Where(group => group.Admission.Lull == lull)) group.Admission.Lull = null;
         var age = engine.Now - lull.Slowest?.Since;
         found.TrySetResult(lull.Slowest is { } call && age >= ObstacleAfter
-            ? FormattableString.Invariant($"grain {call.Grain} has been in {call.Method} for {age.Value.TotalSeconds:0} s")
+            ? new($"grain {call.Grain} has been in {call.Method} for {(long)age.Value.TotalSeconds} s", lull.IsPolled)
             : null);
     }
 
@@ -75,6 +80,25 @@ internal sealed class Lulls(
         }
     }
 }
+
+/// <summary>One move's search for a lull.</summary>
+internal sealed class LullSearch(Task<Obstacle?> outcome, CancellationTokenSource ended) : IDisposable
+{
+    /// <summary>The call that is in the way; null if there is none.</summary>
+    public Task<Obstacle?> Outcome => outcome;
+
+    public void Dispose()
+    {
+        ended.Cancel();
+        ended.Dispose();
+    }
+}
+
+/// <summary>A slow call that has left no lull.</summary>
+/// <param name="Description">Its grain, method and age.</param>
+/// <param name="IsPoll">See <see cref="Lull.IsPolled"/>.</param>
+[GenerateSerializer, Immutable, Alias("aa.Obstacle")]
+internal sealed record Obstacle([property: Id(0)] string Description, [property: Id(1)] bool IsPoll);
 
 /// <summary>What a holder wants of each silo that runs grains of a group. See <see cref="Lull"/>.</summary>
 [GenerateSerializer, Immutable, Alias("aa.LullRequest")]

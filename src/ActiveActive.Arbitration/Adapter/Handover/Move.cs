@@ -3,14 +3,19 @@ namespace ActiveActive.Arbitration;
 /// <summary>One attempt to hand a group over.</summary>
 /// <param name="To">Where.</param>
 /// <param name="Reason">What its grains are told.</param>
-/// <param name="Patience">How long they may make no progress.</param>
-internal sealed record Move(Destination To, DeactivationReason Reason, TimeSpan Patience)
+/// <param name="Timeout">The <see cref="StrongStateOptions.DeactivationTimeout"/>, or less.</param>
+internal sealed record Move(Destination To, DeactivationReason Reason, TimeSpan Timeout)
 {
-    /// <summary>Whether the group stays rather than cut any work off.</summary>
-    public bool IsOptional { get; init; }
+    /// <summary>Set if the group stays rather than cut any work off. It then takes the place of the timeout.</summary>
+    public TimeSpan? OptionalPatience { private get; init; }
+
+    public bool IsOptional => OptionalPatience is not null;
+
+    /// <summary>How long its grains may make no progress.</summary>
+    public TimeSpan Patience => OptionalPatience ?? Timeout;
 
     /// <summary>With the default timeouts, a long poll that is held back for so long can still be answered in time.</summary>
-    public TimeSpan LullPatience { get; } = Patience * 0.75;
+    public TimeSpan LullPatience => Timeout * 0.75;
 
     /// <summary>Null unless the silo is stopping.</summary>
     public Evacuation? Stop { get; init; }

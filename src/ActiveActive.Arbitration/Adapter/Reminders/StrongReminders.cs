@@ -308,30 +308,29 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             {
                 var group = _runtime.Activations[reminders.Held.Group];
                 var began = group.WorkBegan;
-                for (var taken = 0; taken < Turn && !(_isHeldBack = !HasRoom) && group.TryBeginTick(); taken++)
+                for (var taken = 0; taken < Turn && !(_isHeldBack = !HasRoom) && group.TryBeginTick() is { } running; taken++)
                 {
                     if (reminders.Take(now, 1) is not [var tick])
                     {
-                        group.EndTick();
+                        group.EndTick(running);
                         break;
                     }
 
                     isMore = true;
                     Interlocked.Increment(ref _underWay);
-                    _ = TickAsync(reminders, tick, group, began);
+                    running.Key = tick.Key;
+                    _ = TickAsync(reminders, tick, group, running, began);
                 }
             }
         }
         while (isMore);
     }
 
-    private async Task TickAsync(GroupReminders reminders, ReminderTick tick, GroupActivations group, long began)
+    private async Task TickAsync(GroupReminders reminders, ReminderTick tick, GroupActivations group, RunningTick running, long began)
     {
         var hasArrived = false;
-        LinkedListNode<RunningCall>? named = null;
         try
         {
-            named = group.NameTick(ReminderTable.Read(tick.Key).Grain);
             Engine.Metrics.Reminded();
             WorkAge.Note(began);
             hasArrived = await _calls.CallAsync(tick, _stopping.Token).ConfigureAwait(false);
@@ -345,7 +344,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         finally
         {
             if (!hasArrived) reminders.PutOff(tick.Key, Now);
-            group.EndTick(named);
+            group.EndTick(running);
             Interlocked.Decrement(ref _underWay);
             Wake();
         }

@@ -26,7 +26,7 @@ internal interface IGuestService : IGrainService
     /// <summary>To a guest, before a recall. The request's patience ends the wait.</summary>
     /// <returns>The call that is in the way; null if there is none.</returns>
     [Alias("FindLull"), ResponseTimeout("01:00:00")]
-    Task<string?> FindLullAsync(LullRequest request);
+    Task<Obstacle?> FindLullAsync(LullRequest request);
 }
 
 /// <summary>A <see cref="RecordRequest"/> of an activation in another silo. See also <see cref="HeldRecords.Resumes"/>.</summary>
@@ -61,7 +61,7 @@ internal sealed class GuestService(GrainId id, Silo silo, ILoggerFactory loggers
     public Task NudgeAsync(GroupId group, string holder, long epoch) =>
         runtime.Holders.OnNudgeAsync(new(group, runtime.Site, holder, epoch));
 
-    public Task<string?> FindLullAsync(LullRequest request) => runtime.Lulls.FindAsGuestAsync(request);
+    public Task<Obstacle?> FindLullAsync(LullRequest request) => runtime.Lulls.FindAsGuestAsync(request);
 }
 
 /// <summary>Reaches a service in the silos of this site, by the names that the arbiter has.</summary>

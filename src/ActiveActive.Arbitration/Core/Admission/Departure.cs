@@ -46,7 +46,6 @@ internal sealed class Departure
     {
         (_groups, Since, _advancedAt, _nextStuckLook, _patience) = (groups, since, now, now + StuckAfter, patience);
         _lookedAt = now;
-        Longest = 3 * patience;
         foreach (var group in groups)
         {
             group.Departure = this;
@@ -67,8 +66,8 @@ internal sealed class Departure
         }
     } = [];
 
-    /// <summary>How long it goes on without progress while its grains write.</summary>
-    public TimeSpan Longest { get; init; }
+    /// <summary>While its grains write, it goes on without progress for three times its patience, or this if it is less.</summary>
+    public TimeSpan? Limit { get; init; }
 
     /// <summary>Whether it is a guest's part in a recall. The holder decides when that is over.</summary>
     public bool IsOfGuest { get; init; }
@@ -151,7 +150,8 @@ internal sealed class Departure
         _isFirm = stalled >= _patience / 2;
 
         // A long call that keeps writing gets longer, but the groups' other callers cannot wait for ever.
-        if (!IsOfGuest && stalled >= _patience && (now - _wroteAt >= _patience / 2 || stalled >= Longest))
+        var isWriting = now - _wroteAt < _patience / 2 && stalled < 3 * _patience && !(stalled >= Limit);
+        if (!IsOfGuest && stalled >= _patience && !isWriting)
             // Grains that keep activating each other end once none is let in.
             return Seal(now, remaining == 0 ? DepartureStep.GoOn : DepartureStep.CutOff);
 

@@ -13,6 +13,7 @@ internal sealed class Lull(MonotonicTime since, TimeSpan patience)
 
     private readonly HashSet<(GrainId Grain, string Method)> _heldAtGrain = [];
     private readonly HashSet<(GrainType Class, string Method)> _heldInGroup = [];
+    private readonly HashSet<(GrainType Class, string Method)> _seenToEnd = [];
     private readonly MonotonicTime _since = since;
 
     /// <summary>A call that began by then has to end or to turn out slow.</summary>
@@ -23,6 +24,9 @@ internal sealed class Lull(MonotonicTime since, TimeSpan patience)
 
     /// <summary>The oldest of the slow calls at the last look.</summary>
     public RunningCall? Slowest { get; private set; }
+
+    /// <summary>Whether calls like the slowest end, but others follow that it may not hold back. Only a departure stops those.</summary>
+    public bool IsPolled => Slowest is { } call && call.Since > _since && _seenToEnd.Contains((call.Grain.Type, call.Method));
 
     /// <summary>Whether a call waits for the group's next holder. One that a running call may be waiting for never does.</summary>
     public bool HoldsBack(in CallFacts call) =>
@@ -42,6 +46,7 @@ internal sealed class Lull(MonotonicTime since, TimeSpan patience)
             if (call.Since > _since) _heldInGroup.Add((call.Grain.Type, call.Method));
         }
 
+        if (Slowest is { } before && before != oldest) _seenToEnd.Add((before.Grain.Type, before.Method));
         Slowest = now - oldest?.Since >= SlowAfter ? oldest : null;
         if (Slowest is not null) _waitsFor = now;
         if (now - _since >= patience || (IsOptional && now - Slowest?.Since >= patience)) return LullStep.TimeIsUp;
