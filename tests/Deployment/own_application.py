@@ -90,6 +90,7 @@ def on_one_machine(user: User) -> None:
     print(user.type(PAGE, "deploy/activeactive restore --from orders.backup"))
     user.type(PAGE, "deploy/update")
     user.expect("release 2 in EUR")
+    user.run("deploy/activeactive backup --to after-restore.backup")
     user.callers.change_each(grains=slice(2, None, 4))
     move_out(user)
 

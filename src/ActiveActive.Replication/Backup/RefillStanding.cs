@@ -20,13 +20,15 @@ internal sealed record RefillStanding(IReadOnlyList<string> Incarnations, int Un
         var sites = (await notes.ReadAsync(Register.Sites, cancellationToken).ConfigureAwait(false)).Values;
         var peers = sites.Select(ReplicatedStore.ReadSite).Where(each => each.IsRegistered && each.Site.Value != site)
             .ExceptBy(without ?? [], each => each.Site).ToArray();
+        var isRestored =
+            (await notes.ReadAsync(Register.Layout, cancellationToken).ConfigureAwait(false)).ContainsKey(LayoutNotes.Restored);
         var partitions = await Task.WhenAll(stores.Select(async (store, partition) =>
         {
             // Only reads that need no script: the server has none until a silo of this version connects.
             var head = await store.Tombstones.ReadLivesAsync(partition, after: 0, places: 0, cancellationToken).ConfigureAwait(false);
             var incarnation = head.Incarnation;
-            // Without a list of sites, it has either never had replicated state, or lost the list too.
-            if (peers.Length == 0) return (incarnation, isWhole: sites.Count > 0 || incarnation.Length == 0);
+            // Without a list of sites, no silo has replicated since it was new or restored, or else it has lost the list too.
+            if (peers.Length == 0) return (incarnation, isWhole: sites.Count > 0 || incarnation.Length == 0 || isRestored);
             var inboxes = await Task.WhenAll(peers.Select(peer => store.Shipping.ReadInboxesAsync([new(partition, peer.Site)])))
                 .ConfigureAwait(false);
             return (incarnation, isWhole: incarnation.Length > 0 && inboxes.All(inbox => inbox[0].WholeUnder == incarnation));

@@ -87,6 +87,8 @@ public sealed class ReplicatedRestore : IAsyncDisposable
     public async Task FinishAsync(CancellationToken cancellationToken = default)
     {
         await FlushAsync().ConfigureAwait(false);
+        await _store.Data.Notes.RegisterAsync(Register.Layout, LayoutNotes.Restored, _incarnation, isNew: true, cancellationToken)
+            .ConfigureAwait(false);
         // A store that has lost writes meanwhile is admitted again without a word, as another incarnation.
         await _store.AuditAsync(cancellationToken).ConfigureAwait(false);
         if (_store.Incarnation.Value != _incarnation) throw Refused("to end the restore");

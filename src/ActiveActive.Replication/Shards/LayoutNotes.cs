@@ -10,6 +10,9 @@ namespace ActiveActive.Replication;
 /// <param name="Departure">The latest version in which partitions began to leave it. Unlike the copy, no late write takes it back.</param>
 internal sealed record LayoutNotes(string? Name, int? Partitions, StoreLayout? Layout, long Departure)
 {
+    /// <summary>Marks a store that was filled from a backup or another store. All stores of one restore have one value.</summary>
+    public const string Restored = "restore";
+
     private const string DepartureOf = "departure-";
 
     public StoreLabel Label { get; private init; } = StoreLabel.None;

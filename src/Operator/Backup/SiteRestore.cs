@@ -15,8 +15,6 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
 {
     private const int StatesAtOnce = 64;
 
-    /// <summary>A note that has the same value in all stores of one restore, however often that is run.</summary>
-    private const string Bond = "restore";
     private long _count;
 
     /// <summary>Its progress.</summary>
@@ -58,8 +56,8 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
         var bond = $"{Guid.NewGuid():N}";
         foreach (var number in own.Used)
             bond = await own[number].UseAsync(
-                data => data.Notes.RegisterAsync(Register.Layout, Bond, bond, isNew: number == 0, cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
+                data => data.Notes.RegisterAsync(Register.Layout, LayoutNotes.Restored, bond, isNew: number == 0, cancellationToken),
+                cancellationToken).ConfigureAwait(false);
         // Store 0 last: it keeps the silos out.
         foreach (var number in own.Used.Reverse()) await replicated.All[number].FinishAsync(cancellationToken).ConfigureAwait(false);
         return _count;
@@ -99,7 +97,7 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
 
         async Task<string?> BondOfAsync(int number) => (await own[number].ReadAsync(
             data => data.Notes.ReadAsync(Register.Layout, cancellationToken), [], cancellationToken).ConfigureAwait(false))
-            .GetValueOrDefault(Bond);
+            .GetValueOrDefault(LayoutNotes.Restored);
     }
 
     /// <summary>Existing data would be merged with the backup, or lost.</summary>

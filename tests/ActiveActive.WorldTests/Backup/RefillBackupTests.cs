@@ -1,4 +1,5 @@
 using ActiveActive.Operator.Backup;
+using ActiveActive.Operator.Stores;
 using ActiveActive.Store;
 using ActiveActive.Tests;
 using ActiveActive.WorldTests.Stores;
@@ -27,6 +28,16 @@ public sealed class RefillBackupTests() : ReplicatedStoreTests(new RedisProcess(
         using var losing = new Meanwhile(() => store.Stores[0].CondemnAsync(store.Incarnation.Value, "a test says so", default));
         await AssertRefusedAsync("a store of site a may have lost data during", losing);
         await AssertRefusedAsync("64 partitions", Stream.Null);
+    }
+
+    /// <summary>O13: without replication, no silo ever lists the sites or refills anything.</summary>
+    [Fact]
+    public async Task Backup_OfARestoredStoreThatNothingReplicates_WaitsForNoRefill()
+    {
+        var site = new StoreSet(A, Server.ConnectionString, "test");
+        await using (var restore = await site[0].BeginRestoreAsync("earlier", TimeProvider.System, default)) await restore.FinishAsync();
+
+        Assert.Null((await BackUpAsync(Stream.Null, allowsIncomplete: true)).Unfilled);
     }
 
     [Fact]
