@@ -54,6 +54,10 @@ internal sealed class DeployCommand
             own._project, own._to, own._frontEnd, own._hosts, own._kubernetes, own._domain, own._silos, own._store, own._hub,
             own._monitoring, own._despiteWarnings,
         };
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(own._project) is ['-', ..] option) result.AddError($"There is no option '{option}'.");
+        });
         command.SetAction(async (parsed, _) =>
         {
             using var interrupts = new Interrupts(TimeProvider.System);
