@@ -159,7 +159,9 @@ def upkeep(user: User, _: Engine) -> None:
     kept = settings.read_text()
     settings.write_text("")
     assert "RememberedPlaces" in user.run("! deploy/update"), "a folder with defaults has replaced the hosts' settings"
-    settings.write_text(kept)
+    settings.write_text(f"{kept}Shop__Password=ab$cd\n")
+    assert "single quotes" in user.run("! deploy/update a"), "a password was cut off at its dollar sign"
+    settings.write_text(f"{kept}Shop__Password='ab$cd'\n")
 
     scheduled = user.folder / folder_of("b") / "backups/scheduled"
     user.run(f"mkdir -p {scheduled}; cd {scheduled}; touch --date 2020-01-01 b-20200101T000000Z.backup")

@@ -108,7 +108,7 @@ internal static class DeploymentFiles
                 # Put a value in single quotes if it has a dollar sign. Then run ./update.
 
                 """;
-        foreach (var file in (string[])["on-host", "operator-here", "update-here", "update-servers"])
+        foreach (var file in (string[])["keep-settings", "on-host", "operator-here", "update-here", "update-servers"])
             files[$"{Hidden}/{file}"] = Templates.Read($"application/{file}");
         foreach (var file in (string[])["update", "faults/compose"]) files[$"{Hidden}/{file}"] = Templates.Read(file);
         Copy(files, "start", "start");

@@ -144,6 +144,40 @@ public sealed class WrittenDeploymentTests
     }
 
     [Theory]
+    [InlineData(".env", "PUBLISH_ADDRESS=0.0.0.0", "PUBLISH_ADDRESS=10.0.1.5", ".env:PUBLISH_ADDRESS")]
+    [InlineData("settings/silo.env", "Limit=1", "Limit=secret", "settings/silo.env:Limit")]
+    [InlineData("host-a.override.yml", "", "services: {}", "compose.override.yml")]
+    public async Task Update_OfAHostThatAnotherFolderHasChanged_NamesTheSetting(string file, string ours, string theirs, string said)
+    {
+        await WriteAsync(Deployments.With(choices => choices with { Hosts = Deployments.Hosts }));
+        var host = Directory.CreateDirectory($"{_folder}/../host/activeactive/{Deployments.Plain.Name}/settings").Parent!.FullName;
+        File.WriteAllText($"{_folder}/ssh", $"#!/bin/sh\ncd '{host}/../..' && exec sh -c \"$2\"\n");
+        await Tool.RunAsync(new("chmod", ["+x", $"{_folder}/ssh"]));
+        File.WriteAllText($"{host}/{file.Replace("host-a", "compose", StringComparison.Ordinal)}", theirs);
+        File.WriteAllText($"{_folder}/{file}", ours);
+
+        var (code, error) = await KeepAsync("check");
+
+        Assert.Equal(1, code);
+        Assert.Contains(said, error, StringComparison.Ordinal);
+        Assert.DoesNotContain(theirs, error, StringComparison.Ordinal);
+
+        // What this folder has sent, it may change.
+        File.WriteAllText($"{_folder}/{file}", theirs);
+        await KeepAsync("note");
+        File.WriteAllText($"{_folder}/{file}", ours);
+        Assert.Equal((0, ""), await KeepAsync("check"));
+
+        async Task<(int, string)> KeepAsync(string verb)
+        {
+            var start = new ProcessStartInfo("sh", [$"{_folder}/.activeactive/keep-settings", verb, "a"]);
+            start.Environment["PATH"] = $"{_folder}:{start.Environment["PATH"]}";
+            var (exit, _, told) = await Tool.RunAsync(start);
+            return (exit, told);
+        }
+    }
+
+    [Theory]
     [InlineData("compose", "begin", "cut", "store:b", 2)]
     [InlineData("compose", "begin", "kill", "site:b;x", 2)]
     [InlineData("compose", "end", "cut", "store:b", 0)]
