@@ -16,24 +16,21 @@ internal sealed class PostgresLogs
     private static readonly LogData NothingToTrim = new("", 0, 0, 0, 0, 0, 0, false, false, "", false, "", []);
 
     private readonly PostgresCalls _store;
-    private readonly StoreLane<Append, ReplyData> _appends;
-    private long _queued;
 
     /// <remarks>One batch at a time: over a second connection, a group's next append could overtake the one before.</remarks>
-    public PostgresLogs(PostgresCalls store) => (_store, _appends) =
-        (store, new(AppendAsync, new(BatchSize: 128, BatchBytes: 1 << 20, QueueLength: 1_024, StrongGroups.Max), atOnce: 1));
+    public PostgresLogs(PostgresCalls store) => (_store, Appends) = (store, new(AppendAsync, atOnce: 1));
+
+    public AppendLane Appends { get; }
 
     public async Task<LogReply> ExecuteAsync(GroupId group, StoreRequest request, string life, CancellationToken cancellationToken)
     {
         var (holder, copy, completion) = (HolderData.Of(group, request), request.Copy, request.Completion);
         if (request.Kind is StoreRequestKind.Fence or StoreRequestKind.Trim)
             return await RepeatAsync(holder, request, cancellationToken).ConfigureAwait(false);
+        if (request.Kind == StoreRequestKind.Append)
+            return (await Appends.AppendAsync([new(group, request)], cancellationToken).ConfigureAwait(false))[0];
         var reply = request.Kind switch
         {
-            StoreRequestKind.Append => await _appends.RunAsync(new(
-                Interlocked.Increment(ref _queued),
-                new(holder, request.After, request.Committed, request.Trim, EntryData.Of(request.Entries))))
-                .WaitAsync(cancellationToken).ConfigureAwait(false),
             StoreRequestKind.BeginJoin => await _store.WriteAsync<ReplyData>(
                 "SELECT aa.begin_join($1, $2)", [holder with { Life = life }, request.Attempt], cancellationToken).ConfigureAwait(false),
             _ => await _store.WriteAsync<ReplyData>(
@@ -123,22 +120,20 @@ internal sealed class PostgresLogs
             cancellationToken).ConfigureAwait(false))?.ToReply();
     }
 
-    private async Task<IReadOnlyList<ReplyData>> AppendAsync(IReadOnlyList<Append> batch)
+    private async Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> batch)
     {
-        int[] order = [.. Enumerable.Range(0, batch.Count).OrderBy(i => (batch[i].Data.Holder.Grp, batch[i].Number))];
+        // By group, so that two silos lock their rows in the same order.
+        int[] order = [.. Enumerable.Range(0, batch.Count).OrderBy(i => batch[i].Group.Value)];
         var append = new Statement<ReplyData[]?>(
-            "SELECT aa.append_all($1)", [Array.ConvertAll(order, i => batch[i].Data)], First<ReplyData[]>, Writes: true);
+            "SELECT aa.append_all($1)", [Array.ConvertAll(order, i => DataOf(batch[i]))], First<ReplyData[]>, Writes: true);
         var replies = (await _store.SendAsync(append with { IsUrgent = true }, default).ConfigureAwait(false))[0]!;
         Array.Sort(order, replies);
-        return replies;
+        return Array.ConvertAll(replies, reply => reply.ToReply());
     }
 
-    private readonly record struct Append(long Number, AppendData Data) : IStoreRequest
+    private static AppendData DataOf(GroupAppend append)
     {
-        public int Partition => Data.Holder.Grp % StrongGroups.Max;
-        public string Incarnation => "";
-        public int Grains => 1;
-        public int Bytes => Data.Entries.Sum(entry => entry.Body.Length);
-        public string? Name => null;
+        var request = append.Request;
+        return new(HolderData.Of(append.Group, request), request.After, request.Committed, request.Trim, EntryData.Of(request.Entries));
     }
 }

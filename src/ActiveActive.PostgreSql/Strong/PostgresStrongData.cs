@@ -19,6 +19,8 @@ internal sealed class PostgresStrongData(PostgresStore store) : IStrongData, ICe
 
     public ICellReader Cells => this;
 
+    public IBatchedAppends Batches => _logs.Appends;
+
     public async Task<(string Life, long Count)> ProbeAsync(string silo, CancellationToken cancellationToken) =>
         (await store.SendAsync<(string, long)>(
             new("SELECT * FROM aa.count_probe($1)", [silo], row => (row.GetString(0), row.GetInt64(1)), Writes: true)

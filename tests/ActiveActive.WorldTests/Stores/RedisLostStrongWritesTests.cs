@@ -91,7 +91,9 @@ public sealed class RedisLostStrongWritesTests() : StoreServerTests(new RedisPro
             StoreIncarnation = life, After = after, Committed = after,
             Entries = [new LogEntry(new(1), after + 1, default, new CommitBody("x", [], [], "state"u8.ToArray()).Encode())],
         };
-        Assert.Equal(LogStatus.Accepted, (await store.ExecuteAsync(Group, append, default)).Status);
+        var replies = DurableStrongStore.BatchesOf(store, life) is { } batches
+            ? await batches.AppendAsync([new(Group, append)], default) : [await store.ExecuteAsync(Group, append, default)];
+        Assert.Equal(LogStatus.Accepted, Assert.Single(replies).Status);
     }
 
     /// <summary>Probes, and returns the probe that the arbiter knows.</summary>

@@ -28,6 +28,10 @@ internal sealed class StrongStoreHandler(IStrongStore store, FarSiteRuntime? far
                     if (call.Kind == StoreRequestKind.Fence) throw new FormatException("a store is not fenced over the link.");
                     StoreCodec.EncodeReply(response, await ExecuteAsync(group, call, cancellationToken).ConfigureAwait(false));
                     break;
+                case StoreCallKind.Appends:
+                    StoreCodec.EncodeAnswers(
+                        response, await AppendAsync(StoreCodec.DecodeAppends(payload), cancellationToken).ConfigureAwait(false));
+                    break;
                 case StoreCallKind.ReceiveCells:
                     var (of, holder, attempt, cells) = StoreCodec.DecodeReceive(payload);
                     response.Write([await store.ReceiveCellsAsync(of, holder, attempt, cells, cancellationToken).ConfigureAwait(false)
@@ -50,6 +54,16 @@ internal sealed class StrongStoreHandler(IStrongStore store, FarSiteRuntime? far
         {
             throw new InvalidRequestException("payload", error.Message);
         }
+    }
+
+    /// <summary>A store on several servers takes no batch, or one slow server would make all groups seem silent.</summary>
+    private Task<LogReply[]> AppendAsync(GroupAppend[] appends, CancellationToken cancellationToken)
+    {
+        var incarnation = appends[0].Request.StoreIncarnation;
+        var batches = DurableStrongStore.BatchesOf(store, incarnation) ?? throw new FormatException("this store takes no batches.");
+        return store is ShardedStrongStore several && Array.Exists(appends, append => several.IsLeaving(append.Group, incarnation))
+            ? Task.WhenAll(appends.Select(append => ExecuteAsync(append.Group, append.Request, cancellationToken)))
+            : batches.AppendAsync(appends, cancellationToken);
     }
 
     /// <summary>A group's old store answers as one that has lost it, so the holder takes it out of the set and begins a join.</summary>

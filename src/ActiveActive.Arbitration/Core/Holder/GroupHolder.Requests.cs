@@ -3,6 +3,24 @@ namespace ActiveActive.Protocol.Ownership;
 /// <content>What is sent to the stores, and when.</content>
 public sealed partial class GroupHolder
 {
+    /// <summary>Whether new entries wait for a <see cref="Flush"/>. That only delays them, so that all groups' go together.</summary>
+    internal bool WaitsForFlush { private get; set; }
+
+    /// <summary>Whether a <see cref="Flush"/> would make an append.</summary>
+    internal bool HasUnsent => Sends && _members[_ownSite] is { UnderWay: 0 } own && own.Sent < Last && IsSentTo(own);
+
+    private bool Sends => Phase is not (HolderPhase.Fencing or HolderPhase.Closed) && !IsMuted;
+
+    internal void Flush(MonotonicTime now) => Pump(now, flushes: true);
+
+    /// <summary>Whether a store is among the <see cref="Required"/>.</summary>
+    internal bool Requires(SiteId site, string incarnation)
+    {
+        foreach (var required in _required)
+            if (required.Site == site && required.StoreIncarnation == incarnation) return true;
+        return false;
+    }
+
     private void SendFence(MonotonicTime now)
     {
         _fencedAt = now;
@@ -15,11 +33,11 @@ public sealed partial class GroupHolder
     /// to all stores at once. So batch size follows local store latency, not the distance to the others, and no append waits for a
     /// cross-site round trip.
     /// </summary>
-    private void Pump(MonotonicTime now)
+    private void Pump(MonotonicTime now, bool flushes = false)
     {
-        if (Phase is HolderPhase.Fencing or HolderPhase.Closed || IsMuted) return;
+        if (!Sends) return;
         var own = _members[_ownSite];
-        var next = own.UnderWay == 0 && own.Sent < Last && IsSentTo(own) ? AppendTo(own, Last) : null;
+        var next = (flushes || !WaitsForFlush) && HasUnsent ? AppendTo(own, Last) : null;
         var reach = next?.Last ?? own.Sent;
         foreach (var member in _members.Values)
         {

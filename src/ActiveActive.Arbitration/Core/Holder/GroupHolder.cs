@@ -341,12 +341,8 @@ public sealed partial class GroupHolder
                 && now - _tickedAt <= _timings.ResendEvery); // else this silo was away itself
     }
 
-    private bool IsSentTo(HolderMember member)
-    {
-        foreach (var required in _required)
-            if (required.Site == member.Site && required.StoreIncarnation == member.Incarnation) return true;
-        return member.Stage is JoinStage.Copying or JoinStage.Joined;
-    }
+    private bool IsSentTo(HolderMember member) =>
+        Requires(member.Site, member.Incarnation) || member.Stage is JoinStage.Copying or JoinStage.Joined;
 
     /// <summary>The minimum over all required stores; 0 if one is a different incarnation than the one being written to.</summary>
     private long LeastOfRequired(Func<HolderMember, long> place)

@@ -5,8 +5,7 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// A holder's access to all sites' stores: the local one directly, the others through their silos. Requests that queue up while the link is
-/// writing share one message.
+/// A holder's access to all sites' stores: the local one directly, the others through their silos.
 /// </summary>
 internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? link, TimeSpan peerDeadline)
 {
@@ -217,6 +216,25 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
         SiteId site, GroupId group, StoreRequest request, TimeSpan deadline, CancellationToken cancellationToken) => StoreCodec.DecodeReply(
         await Peer(site).CallAsync(StoreTraffic.Requests, StoreCodec.EncodeExecute(group, request), deadline, cancellationToken)
         .ConfigureAwait(false));
+
+    /// <summary>Makes a batch of appends at another site's store.</summary>
+    /// <returns>Null if it was refused for being a batch, and nothing was sent to that store.</returns>
+    public async Task<LogReply[]?> AppendAsync(
+        SiteId site, IReadOnlyList<GroupAppend> appends, TimeSpan deadline, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var replies = StoreCodec.DecodeAnswers(await Peer(site)
+                .CallAsync(StoreTraffic.Requests, StoreCodec.EncodeAppends(appends), deadline, cancellationToken).ConfigureAwait(false));
+            return replies.Length == appends.Count
+                ? replies : throw new FormatException($"site {site} has {replies.Length} answers to {appends.Count} appends.");
+        }
+        catch (ActiveActiveException refusal)
+            when (refusal is { Slug: ErrorSlugs.InvalidRequest } or SiteLinkException { Error: SiteLinkError.PayloadTooLarge })
+        {
+            return null;
+        }
+    }
 
     /// <summary>Reads from any site's store.</summary>
     public async Task<ChangePage?> ReadAsync(InSyncMember member, CopyRead read, TimeSpan deadline)

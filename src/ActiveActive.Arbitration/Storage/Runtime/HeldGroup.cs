@@ -132,15 +132,17 @@ internal sealed class HeldGroup : IDisposable
     }
 
     /// <summary>Makes the machine's phase visible to other threads. Called at the end of every step.</summary>
-    public void Publish()
+    /// <returns>Whether it has begun or ceased to be served.</returns>
+    public bool Publish()
     {
         Volatile.Write(ref _heartbeatDeadlineTicks, Holder.HeartbeatDeadline.SinceStart.Ticks);
         if (Holder.IsSuspended) _leased.CancelAsync().Ignore();
         else if (_leased.IsCancellationRequested && !IsClosed) _leased = new();
         var isServing = Holder is { Phase: HolderPhase.Serving, IsSuspended: false };
-        if (isServing == _isServing) return;
+        if (isServing == _isServing) return false;
         _isServing = isServing;
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+        return true;
     }
 
     public void OnClosed(CloseReason reason)

@@ -24,10 +24,12 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private readonly Dictionary<GroupId, HeldGroup> _held = [];
     private readonly List<Action> _effects = [];
     private readonly OwnershipRequests _requests;
+    private readonly StoreSenders _senders;
     private readonly LeaseTrace _trace;
     private readonly StoreTidier[] _tidiers;
     private SiloOwnership _ownership;
     private long _deadlineTicks = long.MinValue;
+    private MonotonicTime _steppedAt;
     private bool _isLeaving;
     private volatile bool _isStopped;
     private string? _trouble;
@@ -52,6 +54,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
         _ownership = CreateOwnership();
         (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
+        _senders = new(this, _requests);
         (Locator, Cells, Reports) = (new(this), new(this, logger), new(this, logger));
         Transactions = new(options, Format, time, grains, metrics, logger);
         Outboxes = new(this, diagnostics, grains, logger);
@@ -125,7 +128,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     /// <summary>Lets time pass.</summary>
     public void Tick() => Step(now =>
     {
-        _requests.Busy.TellHolders();
+        _senders.Tick(now);
         _ownership.AllowsHeartbeats = Format.IsTwo && _switching?.StillDecides(_ownership.SessionRevision) != false;
         _ownership.Tick(now);
         foreach (var held in _held.Values) held.Trim(now, Options);
@@ -168,30 +171,34 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
 
     /// <summary>One change of the machine.</summary>
     /// <param name="change">The input.</param>
-    /// <param name="only">The only hold it can affect; the others, possibly hundreds, are then skipped.</param>
-    public void Step(Action<MonotonicTime> change, HeldGroup? only = null)
+    /// <param name="only">The only holds that it can affect, if any are given. The others, possibly hundreds, are then skipped.</param>
+    public void Step(Action<MonotonicTime> change, params ReadOnlySpan<HeldGroup> only)
     {
         Action[] effects;
         lock (_gate)
         {
             if (_isStopped) return;
-            var (now, wasServing) = (Now, only?.IsServing);
+            var now = _steppedAt = Now;
             try
             {
                 change(now);
-                if (only is null) CarryOut();
-                else while (CarryOut(only)) { }
+                if (only.IsEmpty) CarryOut();
+                foreach (var held in only)
+                    while (CarryOut(held)) { }
+                foreach (var held in _senders.Flush(now)) CarryOut(held);
+                _senders.Send(now);
             }
             catch (Exception bug)
             {
                 // Whatever the machine throws is a bug in it, and the only safe answer is to hold nothing any more.
                 Abandon(bug);
-                only = null;
+                only = [];
             }
 
-            if (only is null) Publish();
-            else only.Publish();
-            if (only is null || only.IsServing != wasServing || only.IsClosed) Stepped?.Invoke(now);
+            var hasChanged = only.IsEmpty;
+            if (only.IsEmpty) Publish();
+            foreach (var held in only) hasChanged |= held.Publish() || held.IsClosed;
+            if (hasChanged) Stepped?.Invoke(now);
             _trace.Write(now);
             effects = [.. _effects];
             _effects.Clear();
@@ -242,7 +249,8 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private bool CarryOut(HeldGroup held)
     {
         var outputs = held.Holder.TakeOutput();
-        foreach (var output in outputs) CarryOut(held, output);
+        for (var i = 0; i < outputs.Count; i++) CarryOut(held, outputs[i]);
+        if (held.Holder.HasUnsent) _senders.OnReady(held);
         return outputs.Count > 0;
     }
 
@@ -270,6 +278,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             case HoldGroup hold:
                 var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
                 if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, previous.Holder.Closed);
+                hold.Holder.WaitsForFlush = true;
                 _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation, Options.ResultFilterBytes) { Since = Now });
                 Locator.TellArrival(hold.Holder.Group);
                 Metrics.Held();
@@ -289,6 +298,9 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     {
         switch (output)
         {
+            case SendToStore send when StoreSenders.Take(held, send):
+                _senders.Add(held, send, _steppedAt);
+                break;
             case SendToStore send:
                 _effects.Add(() => _ = _requests.SendAsync(held, send.Site, send.Request));
                 break;
@@ -348,6 +360,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         Metrics.MachineFailed();
         Volatile.Write(ref _trouble, bug.Message);
         _effects.Clear();
+        _senders.Clear();
         CloseAll(CloseReason.LeaseLapsed); // whoever holds on to a group is still to be told
         _ownership = CreateOwnership();
     }

@@ -15,7 +15,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
 
     private readonly CancellationTokenSource _stopping = new();
 
-    public BusyStores Busy { get; } = new(engine);
+    /// <summary>Cancelled when the engine stops. It stays usable afterwards.</summary>
+    public CancellationToken Stopping => _stopping.IsCancellationRequested ? new(canceled: true) : _stopping.Token;
 
     public async Task ReadAsync(SiloOwnership ownership, long request)
     {
@@ -121,22 +122,15 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
                     site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false),
                 StoreRequestKind.Fence => await engine.Stores.FenceAsync(
                     held.Group, request, InSync(), engine.Now.SinceStart < Starting, held.OwnershipLost).ConfigureAwait(false),
-                _ when BusyStores.Takes(held, site, request) => await Busy.WriteAsync(held, site, request).ConfigureAwait(false),
                 _ => await engine.Stores.ExecuteAsync(site, held.Group, request, held.OwnershipLost).ConfigureAwait(false),
             };
             if (reply is null) return;
-            engine.Step(now =>
-            {
-                if (request.Kind == StoreRequestKind.Trim && reply.Status == LogStatus.Accepted)
-                    held.OnTrimmed(site, engine.Site, reply.Confirmed);
-                held.Holder.OnReply(site, request, reply, now);
-            }, held);
+            engine.Step(now => held.Holder.OnReply(site, request, reply, now), held);
         }
         catch (Exception error)
         {
             // The state machine is built for silence: it resends, and detects failures by timeout.
-            engine.Metrics.StoreFailed(site);
-            LogSilence(site, request.Kind.ToString(), error);
+            OnSilence(site, request, error);
         }
 
         InSyncMember[] InSync()
@@ -152,7 +146,13 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         }
     }
 
-    /// <summary>Cancels the calls to the arbiter and the probes.</summary>
+    public void OnSilence(SiteId site, StoreRequest request, Exception error)
+    {
+        engine.Metrics.StoreFailed(site);
+        LogSilence(site, request.Kind.ToString(), error);
+    }
+
+    /// <summary>Cancels the calls to the arbiter, the probes and the batches.</summary>
     public void Stop() => _stopping.Cancel();
 
     /// <inheritdoc/>

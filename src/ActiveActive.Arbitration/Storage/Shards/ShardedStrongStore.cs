@@ -6,7 +6,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>The several stores of a site. A request goes to the one whose incarnation it names; a join, to where the layout says.</summary>
 /// <remarks>Thread-safe.</remarks>
 internal sealed class ShardedStrongStore(IReadOnlyDictionary<int, DurableStrongStore> stores, SiteLayout layout)
-    : IStrongStore, ICellStore, IAsyncDisposable
+    : IStrongStore, ICellStore, IBatchedAppends, IAsyncDisposable
 {
     private volatile Task _pause = Task.CompletedTask;
 
@@ -34,6 +34,15 @@ internal sealed class ShardedStrongStore(IReadOnlyDictionary<int, DurableStrongS
     {
         if (request.Kind == StoreRequestKind.Append) await _pause.ConfigureAwait(false);
         return await For(group, request.StoreIncarnation).ExecuteAsync(group, request, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <param name="appends">All for one store.</param>
+    /// <param name="cancellationToken">Cancels it.</param>
+    public async Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken)
+    {
+        await _pause.ConfigureAwait(false);
+        return await For(appends[0].Group, appends[0].Request.StoreIncarnation).AppendAsync(appends, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <param name="groups">All of one store.</param>

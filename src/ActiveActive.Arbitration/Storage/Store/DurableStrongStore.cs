@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 /// next call retries.</remarks>
 internal sealed partial class DurableStrongStore(
     IStrongStoreProvider provider, ScriptedStoreOptions options, string serviceId, StrongStoreAdmission admission, ILogger logger)
-    : IStrongStore, ICellStore, IAsyncDisposable
+    : IStrongStore, ICellStore, IBatchedAppends, IAsyncDisposable
 {
     private readonly StoreWitness _witness = new(admission);
     private readonly AcknowledgedLogs _acknowledged = new();
@@ -33,6 +33,28 @@ internal sealed partial class DurableStrongStore(
 
     /// <returns>Null for a store that is not one, such as an application's own.</returns>
     public static DurableStrongStore? Behind(IStrongStore store) => (store as RedisStrongStore)?.Inner ?? store as DurableStrongStore;
+
+    /// <summary>How a site's store of an incarnation takes batches; null if it takes none, or is not connected yet.</summary>
+    public static IBatchedAppends? BatchesOf(IStrongStore store, string incarnation)
+    {
+        if (store is ShardedStrongStore several)
+            return several.Stores.GetValueOrDefault(StoreNumbers.Of(incarnation))?._connection?.Batches is null ? null : several;
+        if (Behind(store) is { } one) return one._connection?.Batches is null ? null : one;
+        return store as IBatchedAppends;
+    }
+
+    /// <summary>Only for a store that <see cref="BatchesOf"/> has returned.</summary>
+    public async Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken)
+    {
+        var (connection, life) = (_connection!, admission.Current);
+        var acknowledged = new long[appends.Count];
+        for (var i = 0; i < appends.Count; i++) acknowledged[i] = _acknowledged.Before(appends[i].Group, appends[i].Request);
+        var replies = await connection.Batches!.AppendAsync(appends, cancellationToken).ConfigureAwait(false);
+        for (var i = 0; i < appends.Count; i++)
+            if (!Judge(appends[i].Group, appends[i].Request, replies[i], acknowledged[i]))
+                throw await CondemnAsync(connection, life, cancellationToken).ConfigureAwait(false);
+        return replies;
+    }
 
     /// <inheritdoc/>
     public async Task<string> ProbeAsync(string silo, CancellationToken cancellationToken)
@@ -96,11 +118,8 @@ internal sealed partial class DurableStrongStore(
         var life = admission.Current;
         var acknowledged = _acknowledged.Before(group, request);
         var reply = await connection.ExecuteAsync(group, request, life, cancellationToken).ConfigureAwait(false);
-        // Before the holder learns of it and gives up the group: the next holder would continue from what is left.
-        if (!_acknowledged.Judge(group, request, reply, acknowledged))
+        if (!Judge(group, request, reply, acknowledged))
             throw await CondemnAsync(connection, life, cancellationToken).ConfigureAwait(false);
-        if (reply.Status == LogStatus.Accepted && request.Epoch.Value > 0
-            && (request.Entries.Count > 0 || request.Kind == StoreRequestKind.Install)) _witness.OnWritten();
         // Each of these supersedes what was there: an earlier log, or a failed join attempt.
         if (request.Kind is StoreRequestKind.Install or StoreRequestKind.BeginJoin or StoreRequestKind.Fence
             && reply.Status == LogStatus.Accepted && request.Epoch.Value > 0)
@@ -174,6 +193,16 @@ internal sealed partial class DurableStrongStore(
     public Task<IReadOnlyList<RecordKeys>?> ReadKeysAsync(
         GroupId group, StoreHolder holder, long after, CancellationToken cancellationToken) =>
         QueryAsync(cells => cells.ReadKeysAsync(group, holder, after, cancellationToken), cancellationToken);
+
+    /// <summary>Before the holder learns of an answer and gives up the group: the next holder would continue from what is left.</summary>
+    /// <returns>False if it shows that the store has lost writes.</returns>
+    private bool Judge(GroupId group, StoreRequest request, LogReply reply, long acknowledged)
+    {
+        if (!_acknowledged.Judge(group, request, reply, acknowledged)) return false;
+        if (reply.Status == LogStatus.Accepted && request.Epoch.Value > 0
+            && (request.Entries.Count > 0 || request.Kind == StoreRequestKind.Install)) _witness.OnWritten();
+        return true;
+    }
 
     private async Task<T> QueryAsync<T>(Func<ICellReader, Task<T>> query, CancellationToken cancellationToken) =>
         await query((await ConnectAsync(cancellationToken).ConfigureAwait(false)).Cells).ConfigureAwait(false);

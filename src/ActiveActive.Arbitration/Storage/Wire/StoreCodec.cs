@@ -81,8 +81,7 @@ internal static partial class StoreCodec
     {
         var reader = new BodyReader(answer);
         RequireVersion(reader.Byte());
-        var status = (LogStatus)reader.Byte();
-        if (!Enum.IsDefined(status)) throw new FormatException($"{(int)status} is not a valid log status.");
+        var status = Status(reader.Byte());
         var hasLog = reader.Byte() == 1;
         var reply = new LogReply(
             status, reader.Text(), reader.Long(), new Epoch(reader.Long()), reader.Long(), hasLog ? ReadCopy(ref reader) : null);
@@ -151,6 +150,9 @@ internal static partial class StoreCodec
     {
         if (version != Version) throw new FormatException($"version {version} is unknown here; this silo speaks {Version}.");
     }
+
+    private static LogStatus Status(byte value) =>
+        Enum.IsDefined((LogStatus)value) ? (LogStatus)value : throw new FormatException($"{value} is not a valid log status.");
 
     private static GroupId Group(long value) =>
         value is >= 0 and < StrongGroups.Max ? new GroupId((int)value) : throw new FormatException($"{value} is no group.");
@@ -260,4 +262,7 @@ internal enum StoreCallKind : byte
 
     /// <summary>A request of the far site, to a handler of its own.</summary>
     Feed = 6,
+
+    /// <summary>Appends of one silo to many logs. Release 0.2.0 refuses it, and then gets each by itself.</summary>
+    Appends = 7,
 }

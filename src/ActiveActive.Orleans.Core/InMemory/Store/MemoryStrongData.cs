@@ -5,11 +5,17 @@ using ActiveActive.Store;
 namespace ActiveActive.Silo.InMemory;
 
 /// <inheritdoc cref="IStrongData"/>
-internal sealed class MemoryStrongData(MemorySession store) : IStrongData, ICellReader
+internal sealed class MemoryStrongData(MemorySession store) : IStrongData, ICellReader, IBatchedAppends
 {
     public IStoreSession Session => store;
 
     public ICellReader Cells => this;
+
+    public IBatchedAppends Batches => this;
+
+    public Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken) => store.WriteAsync(
+        data => Task.WhenAll(appends.Select(append => data.Strong.Groups.ExecuteAsync(append.Group, append.Request, cancellationToken))),
+        cancellationToken).Unwrap();
 
     public Task<(string Life, long Count)> ProbeAsync(string silo, CancellationToken cancellationToken) => store.WriteAsync(
         data => (data.Strong.Mark, data.Strong.Probes[silo] = data.Strong.CountProbes(silo) + 1), cancellationToken);

@@ -19,6 +19,9 @@ public interface IStrongData
 
     ICellReader Cells { get; }
 
+    /// <summary>Null if the groups cannot share a round trip, as when they are on several servers.</summary>
+    IBatchedAppends? Batches => null;
+
     /// <summary>Raises a silo's count of probes, durably.</summary>
     /// <returns>The store's mark, and the count.</returns>
     Task<(string Life, long Count)> ProbeAsync(string silo, CancellationToken cancellationToken);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using StackExchange.Redis;
@@ -6,16 +5,13 @@ using StackExchange.Redis;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Group commit for a store's logs: appends of several groups that queue while a script is running share the next one. Every request other
-/// than the next append of a log's own holder goes to <see cref="GroupLogStore"/>.
+/// Makes the appends of many groups in one script. Every request other than the next append of a log's own holder goes to
+/// <see cref="GroupLogStore"/>.
 /// </summary>
 /// <remarks>Safe for concurrent use. An append that could not be made this way has changed nothing.</remarks>
-internal sealed class GroupAppends
+internal sealed class GroupAppends : IBatchedAppends
 {
     private const int HeadArguments = 7;
-    private const int MostAppends = 64;
-    private const int MostBytes = 1 << 20;
-    private const int MostWaiting = 1_024;
     private const int ScriptsAtOnce = 2;
 
     private readonly ScriptedStore _store;
@@ -24,7 +20,7 @@ internal sealed class GroupAppends
     private readonly int _groups;
     private readonly StoreScript _script;
     private readonly Log?[] _known;
-    private readonly StoreLane<Append, long> _lane;
+    private readonly AppendLane _lane;
 
     /// <param name="store">The store; must have been connected with <see cref="Script"/> and <see cref="GroupLogStore.Script"/>.</param>
     /// <param name="logs">Single-log access.</param>
@@ -35,7 +31,7 @@ internal sealed class GroupAppends
     {
         (_store, _logs, _keys, _groups, _script) = (store, logs, keys, groups, script ?? Script);
         _known = new Log?[groups];
-        _lane = new(AppendAsync, new StoreLaneBounds(MostAppends, MostBytes, MostWaiting, groups), ScriptsAtOnce);
+        _lane = new(RunAsync, ScriptsAtOnce);
     }
 
     /// <summary>The script.</summary>
@@ -47,28 +43,25 @@ internal sealed class GroupAppends
     {
         if (request.Kind == StoreRequestKind.Trim && group.Value < _groups)
             return await _logs.TrimAsync(group, request, incarnation, LogOf(group).NextTrim, cancellationToken).ConfigureAwait(false);
-        if (request.Kind == StoreRequestKind.Append && request.Entries.Count is > 0 and <= GroupLogStore.MaxEntries
-            && group.Value < _groups)
-        {
-            LogOf(group).NextTrim.OnAppended(request.Entries);
-            var committed = await _lane.RunAsync(new(group, request)).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (committed >= 0)
-                return new(
-                    LogStatus.Accepted, request.StoreIncarnation, request.After + request.Entries.Count, request.Epoch, committed,
-                    Log: null);
-        }
-
-        return await _logs.ExecuteAsync(group, request, incarnation, cancellationToken).ConfigureAwait(false);
+        return request.Kind == StoreRequestKind.Append
+            ? (await AppendAsync([new(group, request)], cancellationToken).ConfigureAwait(false))[0]
+            : await _logs.ExecuteAsync(group, request, incarnation, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<long>> AppendAsync(IReadOnlyList<Append> appends)
+    public Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken) =>
+        appends.All(append => append.Group.Value < _groups && append.Request.Entries.Count <= GroupLogStore.MaxEntries)
+            ? _lane.AppendAsync(appends, cancellationToken)
+            : Task.WhenAll(appends.Select(append => AppendAloneAsync(append, cancellationToken)));
+
+    private async Task<LogReply[]> RunAsync(IReadOnlyList<GroupAppend> appends)
     {
         var keys = new RedisKey[appends.Count];
-        var (arguments, at) = (new RedisValue[appends.Sum(append => HeadArguments + append.Request.Entries.Count)], 0);
-        for (var i = 0; i < keys.Length; i++)
+        var arguments = new RedisValue[appends.Sum(static append => HeadArguments + append.Request.Entries.Count)];
+        for (int i = 0, at = 0; i < keys.Length; i++)
         {
-            var (group, request) = appends[i];
-            keys[i] = LogOf(group).Key;
+            var (log, request) = (LogOf(appends[i].Group), appends[i].Request);
+            keys[i] = log.Key;
+            log.NextTrim.OnAppended(request.Entries);
             ReadOnlySpan<RedisValue> head =
             [
                 request.Entries.Count, request.StoreIncarnation, request.Epoch.Value, request.Nonce, request.After, request.Committed,
@@ -78,21 +71,32 @@ internal sealed class GroupAppends
             for (var entry = 0; entry < request.Entries.Count; entry++) arguments[at++] = GroupLogStore.Encode(request.Entries[entry]);
         }
 
-        return (long[])(await _store.RunAsync(_script, keys, arguments).ConfigureAwait(false))!;
+        var answer = (long[])(await _store.RunAsync(_script, keys, arguments).ConfigureAwait(false))!;
+        var replies = new LogReply[appends.Count];
+        List<(int Index, Task<LogReply> Reply)> unusual = [];
+        for (int i = 0, nextEpoch = replies.Length; i < replies.Length; i++)
+        {
+            var request = appends[i].Request;
+            if (answer[i] < 0)
+            {
+                unusual.Add((i, AppendAloneAsync(appends[i], CancellationToken.None)));
+                continue;
+            }
+
+            var epoch = request.Entries.Count > 0 ? request.Epoch : new(answer[nextEpoch++]);
+            replies[i] = new(LogStatus.Accepted, request.StoreIncarnation, request.Last, epoch, answer[i], Log: null);
+        }
+
+        if (unusual.Count > 0) await Task.WhenAll(unusual.Select(one => one.Reply)).ConfigureAwait(false);
+        foreach (var (index, reply) in unusual) replies[index] = await reply.ConfigureAwait(false);
+        return replies;
     }
+
+    /// <summary>Only a join needs the incarnation that was settled at admission.</summary>
+    private Task<LogReply> AppendAloneAsync(GroupAppend append, CancellationToken cancellationToken) =>
+        _logs.ExecuteAsync(append.Group, append.Request, incarnation: "unused", cancellationToken);
 
     private Log LogOf(GroupId group) => _known[group.Value] ??= new(_keys.Log(group), new());
 
     private sealed record Log(RedisKey Key, TrimGuess NextTrim);
-
-    private readonly record struct Append(GroupId Group, StoreRequest Request) : IStoreRequest
-    {
-        public int Partition => Group.Value;
-        public string Incarnation => Request.StoreIncarnation;
-        public int Grains => 1;
-        public int Bytes { get; } = Request.Entries.Sum(e => e.Body.Length);
-
-        /// <summary>The next append of a group follows this one, and a script takes them in any order.</summary>
-        public string Name => Group.Value.ToString(CultureInfo.InvariantCulture);
-    }
 }

@@ -35,6 +35,8 @@ internal sealed class RedisStrongData : IStrongData
 
     public ICellReader Cells => _cells;
 
+    public IBatchedAppends? Batches => _appends;
+
     public async Task<(string Life, long Count)> ProbeAsync(string silo, CancellationToken cancellationToken)
     {
         // A server may be demoted and promoted again, missing the writes in between, while every connection to it stays open.

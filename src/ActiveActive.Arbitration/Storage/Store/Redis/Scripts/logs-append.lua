@@ -2,12 +2,12 @@
 -- left alone, and then that script is asked. Each log is written by one HSET: a death in mid-script leaves none half written.
 -- KEYS: the hash of each group
 -- ARGV: per group the number of entries, store incarnation meant, epoch, nonce, after, committed, trimmable, then per entry its operation and body
--- Answers per group what is committed there now, or -1 when it was left alone.
-local answer, at = {}, 1
+-- Answers per group what is committed there now, or -1 when it was left alone; then, for each append without entries that was made, the epoch of the log's last entry.
+local answer, epochs, at = {}, {}, 1
 for g = 1, #KEYS do
   local key, count, epoch, after = KEYS[g], tonumber(ARGV[at]), ARGV[at + 2], ARGV[at + 4]
   local committed, trimmable, stamp, place = tonumber(ARGV[at + 5]), tonumber(ARGV[at + 6]), epoch .. ':', tonumber(after)
-  local log = redis.call('HMGET', key, 'i', 'e', 'n', 'l', 'r', 'c', 't', 'b')
+  local log = redis.call('HMGET', key, 'i', 'e', 'n', 'l', 'r', 'c', 't', 'b', 'be')
   answer[g] = -1
   if log[1] == 'format 2 ' .. ARGV[at + 1] then log[1] = ARGV[at + 1] end -- see group-format.lua
   -- Behind what is committed an entry of an earlier holder may stand, where this one has sent another that is still to come.
@@ -30,9 +30,13 @@ for g = 1, #KEYS do
       fields[#fields + 1] = 't'
       fields[#fields + 1] = string.format('%.0f', trimmable)
     end
-    redis.call('HSET', key, (table.unpack or unpack)(fields))
+    if count == 0 then
+      epochs[#epochs + 1] = tonumber(place == tonumber(log[8]) and log[9] or string.match(redis.call('HGET', key, 'x' .. after), '^%d+'))
+    end
+    if #fields > 2 then redis.call('HSET', key, (table.unpack or unpack)(fields)) end
     answer[g] = committed
   end
   at = at + 7 + count
 end
+for _, epoch in ipairs(epochs) do answer[#answer + 1] = epoch end
 return answer

@@ -1,0 +1,142 @@
+using System.Runtime.InteropServices;
+using ActiveActive.Protocol.Ownership;
+
+namespace ActiveActive.Arbitration;
+
+/// <summary>
+/// Sends all that a silo's holders write to one store of the in-sync sets. The appends of one step of the engine go in one batch, and its
+/// answers come back in one step. Used within those steps.
+/// </summary>
+internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requests, InSyncMember store)
+{
+    /// <summary>All groups are due at about the same time, and appends would wait behind them.</summary>
+    private const int TrimsAtOnce = 8;
+
+    /// <summary>How long a site that has refused a batch gets none. It may be updated meanwhile.</summary>
+    private static readonly TimeSpan RefusalLasts = TimeSpan.FromSeconds(10);
+
+    private readonly List<StoreBatch> _underWay = [];
+    private readonly Queue<StoreBatch> _trims = [];
+    private readonly HashSet<HeldGroup> _trimming = [];
+    private StoreBatch? _open;
+    private MonotonicTime _wroteAt = MonotonicTime.Never;
+    private MonotonicTime? _refusedAt;
+
+    public InSyncMember Store => store;
+
+    /// <summary>In the holder's own site: the holds whose entries wait until <see cref="HasRoom"/>.</summary>
+    public HashSet<HeldGroup> Ready { get; } = [];
+
+    public bool IsOwn => store.Site == engine.Site;
+
+    public bool IsIdle => _underWay.Count + _trimming.Count + Ready.Count == 0 && _open is null && _refusedAt is null;
+
+    private IBatchedAppends? OwnBatches => DurableStrongStore.BatchesOf(engine.Stores.Own, store.StoreIncarnation);
+
+    /// <summary>One batch of entries is under way at a time, so the next grows with the load. One that hangs holds up no other.</summary>
+    public bool HasRoom(MonotonicTime now)
+    {
+        foreach (var batch in _underWay)
+            if (batch is { IsShared: true, HasEntries: true } && now - batch.SentAt < engine.Options.Timings.ResendEvery) return false;
+        return true;
+    }
+
+    /// <summary>Takes an append, or a trim unless the hold's last is under way. It needs a <see cref="Send"/> in the same step.</summary>
+    public void Add(HeldGroup held, StoreRequest request, MonotonicTime now)
+    {
+        var write = new GroupAppend(held.Group, request);
+        if (request.Kind == StoreRequestKind.Trim)
+        {
+            if (_trimming.Add(held)) _trims.Enqueue(StoreBatch.Of(held, write));
+            return;
+        }
+
+        // What was added before goes first, since it may have this group's previous append.
+        var shares = StoreBatch.MayShare(write) && (IsOwn ? OwnBatches is not null : _refusedAt is null);
+        if (!shares || _open?.HasRoomFor(write) == false) SendOpen(now);
+        if (shares) (_open ??= new(isShared: true)).Add(held, write);
+        else Begin(StoreBatch.Of(held, write), now);
+    }
+
+    public void Send(MonotonicTime now)
+    {
+        SendOpen(now);
+        while (_trimming.Count - _trims.Count < TrimsAtOnce && _trims.TryDequeue(out var trim)) Begin(trim, now);
+    }
+
+    /// <summary>A holder sees only its own appends. It would take a store that works through a queue for silent, and repeat them.</summary>
+    public void Tick(MonotonicTime now)
+    {
+        if (now - _refusedAt >= RefusalLasts) _refusedAt = null;
+        foreach (var batch in _underWay.Where(batch => batch.HasEntries))
+            foreach (var held in batch.Holds) held.Holder.OnStoreBusy(store.Site, _wroteAt);
+    }
+
+    private void SendOpen(MonotonicTime now)
+    {
+        if (_open is not null) Begin(_open, now);
+        _open = null;
+    }
+
+    private void Begin(StoreBatch batch, MonotonicTime now)
+    {
+        batch.SentAt = now;
+        _underWay.Add(batch);
+        engine.AfterStep(() => _ = SendAsync(batch));
+    }
+
+    /// <summary>Outside the engine's lock.</summary>
+    private async Task SendAsync(StoreBatch batch)
+    {
+        LogReply[]? replies;
+        try
+        {
+            replies = await (batch.IsShared ? WriteSharedAsync(batch) : WriteAloneAsync(batch)).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            // The holders are built for silence: they resend, and detect failures by timeout.
+            foreach (var write in batch.Writes) requests.OnSilence(store.Site, write.Request, error);
+            replies = [];
+        }
+
+        engine.Step(now => OnEnded(batch, replies, now), CollectionsMarshal.AsSpan(batch.Holds));
+    }
+
+    private async Task<LogReply[]?> WriteSharedAsync(StoreBatch batch) => IsOwn
+        ? await OwnBatches!.AppendAsync(batch.Writes, requests.Stopping).ConfigureAwait(false)
+        : await engine.Stores.AppendAsync(store.Site, batch.Writes, engine.Options.Timings.BusyPatience, requests.Stopping)
+            .ConfigureAwait(false);
+
+    private async Task<LogReply[]?> WriteAloneAsync(StoreBatch batch)
+    {
+        var (held, request) = (batch.Holds[0], batch.Writes[0].Request);
+        var reply = IsOwn
+            ? engine.Stores.Own.ExecuteAsync(held.Group, request, held.OwnershipLost)
+            : engine.Stores.CallAsync(store.Site, held.Group, request, engine.Options.Timings.BusyPatience, held.OwnershipLost);
+        return [await reply.ConfigureAwait(false)];
+    }
+
+    /// <param name="batch">What was sent.</param>
+    /// <param name="replies">None if the store was silent; null if its site takes no batches.</param>
+    /// <param name="now">The present.</param>
+    private void OnEnded(StoreBatch batch, LogReply[]? replies, MonotonicTime now)
+    {
+        _underWay.Remove(batch);
+        if (batch.IsTrim) _trimming.Remove(batch.Holds[0]);
+        if (replies is null)
+        {
+            _refusedAt = now;
+            foreach (var (held, write) in batch.Holds.Zip(batch.Writes)) Add(held, write.Request, now);
+            return;
+        }
+
+        for (var i = 0; i < replies.Length; i++)
+        {
+            var (held, request, reply) = (batch.Holds[i], batch.Writes[i].Request, replies[i]);
+            if (reply.Status == LogStatus.Accepted && (batch.IsTrim || batch.HasEntries)) _wroteAt = now;
+            if (reply.Status == LogStatus.Accepted && batch.IsTrim) held.OnTrimmed(store.Site, engine.Site, reply.Confirmed);
+            held.Holder.OnReply(store.Site, request, reply, now);
+        }
+    }
+}
