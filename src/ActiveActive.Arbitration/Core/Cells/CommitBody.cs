@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
@@ -55,32 +54,37 @@ public sealed record CommitBody(
             ? Encoding.UTF8.GetString(text.Slice(sizeof(ushort), length)) : null;
     }
 
-    internal byte[] Encode()
+    internal byte[] Encode() => Encode(out _);
+
+    /// <param name="stateInEntry">The part of the result that is <see cref="State"/>, for whoever keeps both.</param>
+    internal byte[] Encode(out ReadOnlyMemory<byte> stateInEntry)
     {
-        var writer = new ArrayBufferWriter<byte>(State.Length + 256);
-        writer.Write([Term is null ? (byte)1 : (byte)2]);
-        if (Term is not null) Encoding.ASCII.GetBytes(Term, writer);
-        WriteText(writer, Cell);
-        WriteShort(writer, Results.Count);
-        foreach (var result in Results)
+        var entry = new byte[Measure()];
+        var writer = new BodyWriter(entry);
+        writer.Byte(Term is null ? (byte)1 : (byte)2);
+        if (Term is not null) writer.Ascii(Term);
+        writer.Text(Cell);
+        writer.Short(Results.Count);
+        for (var i = 0; i < Results.Count; i++)
         {
-            WriteText(writer, result.Operation.Value);
-            WriteBytes(writer, result.Record.Span);
+            writer.Text(Results[i].Operation.Value);
+            writer.Bytes(Results[i].Record.Span);
         }
 
-        WriteShort(writer, Forgotten.Count);
-        foreach (var operation in Forgotten) WriteText(writer, operation.Value);
-        if (Term is not null) writer.Write([IsPatch ? (byte)1 : (byte)0]);
-        WriteBytes(writer, State.Span);
-        if (Term is not null) WriteShort(writer, Records.Count);
-        foreach (var record in Records)
+        writer.Short(Forgotten.Count);
+        for (var i = 0; i < Forgotten.Count; i++) writer.Text(Forgotten[i].Value);
+        if (Term is not null) writer.Byte(IsPatch ? (byte)1 : (byte)0);
+        writer.Bytes(State.Span);
+        stateInEntry = entry.AsMemory(writer.Written - State.Length, State.Length);
+        if (Term is not null) writer.Short(Records.Count);
+        for (var i = 0; i < Records.Count; i++)
         {
-            writer.Write(StoredRecord.Encode(record.Key));
-            WriteBytes(writer, record.Value.Span);
+            writer.Key(Records[i].Key);
+            writer.Bytes(Records[i].Value.Span);
         }
 
-        if (IsHeartbeat) writer.Write([HeartbeatMark]);
-        return writer.WrittenSpan.ToArray();
+        if (IsHeartbeat) writer.Byte(HeartbeatMark);
+        return entry;
     }
 
     /// <exception cref="FormatException">The bytes are not in a format this version knows.</exception>
@@ -107,23 +111,16 @@ public sealed record CommitBody(
         return new(cell, results, forgotten, state) { Term = term, IsPatch = isPatch, Records = records, IsHeartbeat = isHeartbeat };
     }
 
-    private static void WriteShort(ArrayBufferWriter<byte> writer, int value)
+    private int Measure()
     {
-        BinaryPrimitives.WriteUInt16LittleEndian(writer.GetSpan(2), checked((ushort)value));
-        writer.Advance(2);
-    }
-
-    private static void WriteText(ArrayBufferWriter<byte> writer, string text)
-    {
-        WriteShort(writer, Encoding.UTF8.GetByteCount(text));
-        Encoding.UTF8.GetBytes(text, writer);
-    }
-
-    private static void WriteBytes(ArrayBufferWriter<byte> writer, ReadOnlySpan<byte> bytes)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(writer.GetSpan(4), bytes.Length);
-        writer.Advance(4);
-        writer.Write(bytes);
+        const int Short = sizeof(ushort);
+        var size = 1 + BodyWriter.SizeOf(Cell) + Short + Short + sizeof(int) + State.Length + (IsHeartbeat ? 1 : 0);
+        if (Term is not null) size += Term.Length + 1 + Short;
+        for (var i = 0; i < Results.Count; i++)
+            size += BodyWriter.SizeOf(Results[i].Operation.Value) + sizeof(int) + Results[i].Record.Length;
+        for (var i = 0; i < Forgotten.Count; i++) size += BodyWriter.SizeOf(Forgotten[i].Value);
+        for (var i = 0; i < Records.Count; i++) size += StoredRecord.KeyBytes + sizeof(int) + Records[i].Value.Length;
+        return size;
     }
 }
 

@@ -55,8 +55,8 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
         {
             last = _last;
             if (expected is { } right && !right.Span.SequenceEqual(last.State.Span)) break;
-            var bytes = new CommitBody(name, [], [], last.State) { Term = held.Term }.Encode();
-            if (Submit(new(default, bytes, last, new(last.State, default)), room) is not { } committed) continue;
+            var whole = Entry.Of(default, new(name, [], [], last.State) { Term = held.Term }, last, new(last.State, default));
+            if (Submit(whole, room) is not { } committed) continue;
             await committed.ConfigureAwait(false);
             return true;
         }
@@ -73,10 +73,10 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
     private Entry Encode(OperationId operation, CommitBody body)
     {
         var before = _last;
-        if (!engine.Format.IsTwo) return new(operation, body.Encode(), before, new(body.State, default));
+        if (!engine.Format.IsTwo) return Entry.Of(operation, body, before, new(body.State, default));
         var (patch, chain) = before.Chain.Next(before.State.Span, body.State.Span, engine.Format.MaxStateBytes);
-        var bytes = (body with { Term = held.Term, IsPatch = patch is not null, State = patch is null ? body.State : patch }).Encode();
-        return new(operation, bytes, before, new(body.State, chain));
+        var logged = body with { Term = held.Term, IsPatch = patch is not null, State = patch is null ? body.State : patch };
+        return Entry.Of(operation, logged, before, new(body.State, chain));
     }
 
     /// <returns>Null if the group is not served, or another entry of the cell came first.</returns>
@@ -87,7 +87,7 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
         {
             if (!engine.Machine.Serves(held.Group, now) || engine.Held.GetValueOrDefault(held.Group) != held) return;
             if (entry.Before != _last || held.Holder.Submit(entry.Operation, entry.Bytes, now) is not { } place) return;
-            (committed, _last) = (held.AddPending(place, room), entry.After);
+            (committed, _last) = (held.AddPending(place, entry.Body, room), entry.After);
         }, held);
         return committed;
     }
@@ -99,5 +99,13 @@ internal sealed class CellWriter(OwnershipEngine engine, HeldGroup held, StoredC
         public PatchChain Chain => chain;
     }
 
-    private sealed record Entry(OperationId Operation, byte[] Bytes, Written Before, Written After);
+    private sealed record Entry(OperationId Operation, byte[] Bytes, CommitBody Body, Written Before, Written After)
+    {
+        /// <summary>The hold keeps body and bytes until the entry is trimmed, so they share the state.</summary>
+        public static Entry Of(OperationId operation, CommitBody body, Written before, Written after)
+        {
+            var bytes = body.Encode(out var state);
+            return new(operation, bytes, body with { State = state }, before, after);
+        }
+    }
 }

@@ -285,6 +285,8 @@ internal sealed class StrongCell<T> : StrongCell, IParticipantCell where T : cla
             participant?.EndWrite(isStored);
         }
 
+        // A user that leaves later finds it idle. One that has left before is seen here, through the cell's lock.
+        if (Users > 0) return;
         lock (_engine.Gate) RemoveUnused();
     }
 

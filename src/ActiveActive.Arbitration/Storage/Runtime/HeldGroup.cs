@@ -12,6 +12,7 @@ internal sealed class HeldGroup : IDisposable
     private const int TrimBytes = 128 << 10;
 
     private readonly List<(LogEntry Entry, CommitBody Body)> _tail = [];
+    private readonly Dictionary<string, long> _lastInTail = new(StringComparer.Ordinal);
     private readonly Dictionary<long, Pending> _pending = [];
     private readonly Dictionary<string, StrongCell> _cells = new(StringComparer.Ordinal);
     private readonly Dictionary<string, CellLoad> _loads = new(StringComparer.Ordinal);
@@ -113,7 +114,7 @@ internal sealed class HeldGroup : IDisposable
         (TailStart, Found) = (log.Base, log.Committed);
         Names.Begin(log.Base);
         foreach (var entry in log.Entries.Where(e => RecordRequest.IsWriteId(e.Operation))) _inherited[entry.Operation] = entry.Sequence;
-        foreach (var entry in log.Entries.Where(e => e.Sequence <= log.Committed)) Keep(entry);
+        foreach (var entry in log.Entries.Where(e => e.Sequence <= log.Committed)) Keep(entry, CommitBody.Decode(entry.Body));
     }
 
     /// <summary>The log index of a guest's write that an earlier holder has left untrimmed. Any thread, once the hold is served.</summary>
@@ -124,10 +125,10 @@ internal sealed class HeldGroup : IDisposable
     {
         foreach (var entry in entries)
         {
-            Keep(entry);
-            if (!_pending.Remove(entry.Sequence, out var pending)) continue;
-            pending.Room.Dispose();
-            pending.Done.TrySetResult(entry.Sequence);
+            _pending.Remove(entry.Sequence, out var pending);
+            Keep(entry, pending?.Body ?? CommitBody.Decode(entry.Body));
+            pending?.Room.Dispose();
+            pending?.TrySetResult(entry.Sequence);
         }
     }
 
@@ -149,7 +150,7 @@ internal sealed class HeldGroup : IDisposable
     {
         (Reason, _isServing) = (reason, false);
         foreach (var pending in _pending.Values)
-            pending.Done.TrySetException(
+            pending.TrySetException(
                 new OutcomeUnknownException(
                     $"ownership of group {Group} was lost ({reason}) before every store had confirmed; retry with the same operation id."));
         foreach (var pending in _pending.Values) pending.Room.Dispose();
@@ -170,11 +171,11 @@ internal sealed class HeldGroup : IDisposable
     public void Dispose() => _lost.Dispose();
 
     /// <summary>Takes a submitted entry, and gives its room back when that has ended.</summary>
-    public Task<long> AddPending(long place, StoreWindows.Room room)
+    public Task<long> AddPending(long place, CommitBody body, StoreWindows.Room room)
     {
-        var pending = new Pending(room, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var pending = new Pending(body, room);
         _pending.Add(place, pending);
-        return pending.Done.Task;
+        return pending.Task;
     }
 
     /// <summary>How far every site's store is known to have trimmed; 0 while one is out of the set.</summary>
@@ -199,7 +200,7 @@ internal sealed class HeldGroup : IDisposable
 
     /// <summary>What the log says of a cell.</summary>
     public IEnumerable<(long Place, CommitBody Body)> TailOf(string cell) =>
-        _tail.Where(e => e.Body.Cell == cell).Select(e => (e.Entry.Sequence, e.Body));
+        _lastInTail.ContainsKey(cell) ? _tail.Where(e => e.Body.Cell == cell).Select(e => (e.Entry.Sequence, e.Body)) : [];
 
     public IEnumerable<CommitBody> TailAfter(long place) => _tail.Where(e => e.Entry.Sequence > place).Select(e => e.Body);
 
@@ -215,7 +216,7 @@ internal sealed class HeldGroup : IDisposable
     }
 
     /// <summary>Completes once a submitted position is committed, and fails if the hold ends first.</summary>
-    public Task WhenCommitted(long place) => _pending.TryGetValue(place, out var pending) ? pending.Done.Task : Task.CompletedTask;
+    public Task WhenCommitted(long place) => _pending.TryGetValue(place, out var pending) ? pending.Task : Task.CompletedTask;
 
     public StrongCell? FindCell(string name) => _cells.GetValueOrDefault(name);
 
@@ -259,8 +260,13 @@ internal sealed class HeldGroup : IDisposable
         if (site != ownSite) return;
         var count = _tail.FindIndex(e => e.Entry.Sequence > upTo);
         if (count < 0) count = _tail.Count;
-        _tailBytes -= _tail.Take(count).Sum(e => (long)SizeOf(e.Body));
-        foreach (var (_, body) in _tail.Take(count)) Results.OnTrimmed(body);
+        foreach (var (entry, body) in _tail.Take(count))
+        {
+            _tailBytes -= SizeOf(body);
+            Results.OnTrimmed(body);
+            if (_lastInTail[body.Cell] == entry.Sequence) _lastInTail.Remove(body.Cell);
+        }
+
         if (count > 0) (TailStart, TermBeforeTail) = (_tail[count - 1].Entry.Sequence, TermOf(_tail[count - 1]));
         _tail.RemoveRange(0, count);
     }
@@ -270,10 +276,10 @@ internal sealed class HeldGroup : IDisposable
     private static int SizeOf(CommitBody body) =>
         body.State.Length + body.Records.Sum(static record => StoredRecord.KeyBytes + record.Value.Length);
 
-    private void Keep(LogEntry entry)
+    private void Keep(LogEntry entry, CommitBody body)
     {
-        var body = CommitBody.Decode(entry.Body);
         _tail.Add((entry, body));
+        _lastInTail[body.Cell] = entry.Sequence;
         var bytes = SizeOf(body);
         _tailBytes += bytes;
         _lag.OnCommitted(bytes);
@@ -283,7 +289,13 @@ internal sealed class HeldGroup : IDisposable
         if (body.State.IsEmpty && !body.IsHeartbeat) LastDeletion = entry.Sequence;
     }
 
-    private sealed record Pending(StoreWindows.Room Room, TaskCompletionSource<long> Done);
+    private sealed class Pending(CommitBody body, StoreWindows.Room room)
+        : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public CommitBody Body => body;
+
+        public StoreWindows.Room Room => room;
+    }
 
     /// <summary>The loads of one cell that are under way.</summary>
     public sealed class CellLoad
