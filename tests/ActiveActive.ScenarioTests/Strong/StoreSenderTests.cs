@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActiveActive.Arbitration;
 using ActiveActive.Protocol.Ownership;
+using ActiveActive.Store;
 using static ActiveActive.Tests.Strong.StrongWorld;
 
 namespace ActiveActive.Tests.Strong;
@@ -53,6 +54,25 @@ public sealed class StoreSenderTests
         Assert.Equal(1, await first.WaitAsync(Limit));
     }
 
+    [Fact]
+    public async Task Write_InABatchWithOneToADamagedLog_IsCommitted()
+    {
+        await using var world = await StartAsync(Patient, _other);
+        var (silo, keys) = (world["a-1"], await FindKeysAsync(world));
+        var release = _own.HoldNext();
+        var first = GrainOf(silo, keys[0]).AddAsync(1, default);
+        await Until.TrueAsync("the first write to reach its store", () => _own.IsHolding);
+        _own.Damaged = world.GroupOf(keys[1]);
+
+        var (stuck, beside) = (GrainOf(silo, keys[1]).AddAsync(1, default), GrainOf(silo, keys[2]).AddAsync(1, default));
+        await Until.TrueAsync("one to be submitted", () => silo.Engine.FindHeld(world.GroupOf(keys[1]))!.Uncommitted == 1);
+        release.SetResult();
+
+        Assert.Equal(1, await beside.WaitAsync(Limit));
+        _own.Damaged = null;
+        Assert.All(await Task.WhenAll(first, stuck).WaitAsync(Limit), sum => Assert.Equal(1, sum));
+    }
+
     /// <summary>A silo of 0.2.0 refuses in the same way. No resend may be needed.</summary>
     [Fact]
     public async Task Write_ToASiteThatTakesNoBatches_IsSentAloneAtOnce()
@@ -84,6 +104,9 @@ public sealed class StoreSenderTests
 
         public bool IsHolding => _isHolding;
 
+        /// <summary>The group whose requests fail, with their batches.</summary>
+        public GroupId? Damaged { get; set; }
+
         public TaskCompletionSource HoldNext() => _held = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public async Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken)
@@ -96,13 +119,15 @@ public sealed class StoreSenderTests
                 await held.Task.WaitAsync(cancellationToken);
             }
 
-            return await Task.WhenAll(appends.Select(append => store.ExecuteAsync(append.Group, append.Request, cancellationToken)));
+            return await Task.WhenAll(appends.Select(append => ExecuteAsync(append.Group, append.Request, cancellationToken)));
         }
 
         public Task<string> ProbeAsync(string silo, CancellationToken cancellationToken) => store.ProbeAsync(silo, cancellationToken);
 
         public Task<LogReply> ExecuteAsync(GroupId group, StoreRequest request, CancellationToken cancellationToken) =>
-            store.ExecuteAsync(group, request, cancellationToken);
+            group == Damaged
+                ? Task.FromException<LogReply>(new StoreException(CallOutcome.Unknown, "the log is damaged."))
+                : store.ExecuteAsync(group, request, cancellationToken);
 
         public Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken) =>
             store.ReadCellAsync(group, holder, name, cancellationToken);

@@ -12,15 +12,15 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
     /// <summary>All groups are due at about the same time, and appends would wait behind them.</summary>
     private const int TrimsAtOnce = 8;
 
-    /// <summary>How long a site that has refused a batch gets none. It may be updated meanwhile.</summary>
-    private static readonly TimeSpan RefusalLasts = TimeSpan.FromSeconds(10);
+    /// <summary>How long appends go alone after a batch was refused or has failed: one damaged log must not stop the others.</summary>
+    private static readonly TimeSpan AloneFor = TimeSpan.FromSeconds(10);
 
     private readonly List<StoreBatch> _underWay = [];
     private readonly Queue<StoreBatch> _trims = [];
     private readonly HashSet<HeldGroup> _trimming = [];
     private StoreBatch? _open;
     private MonotonicTime _wroteAt = MonotonicTime.Never;
-    private MonotonicTime? _refusedAt;
+    private MonotonicTime? _aloneSince;
 
     public InSyncMember Store => store;
 
@@ -29,7 +29,7 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
 
     public bool IsOwn => store.Site == engine.Site;
 
-    public bool IsIdle => _underWay.Count + _trimming.Count + Ready.Count == 0 && _open is null && _refusedAt is null;
+    public bool IsIdle => _underWay.Count + _trimming.Count + Ready.Count == 0 && _open is null && _aloneSince is null;
 
     private IBatchedAppends? OwnBatches => DurableStrongStore.BatchesOf(engine.Stores.Own, store.StoreIncarnation);
 
@@ -52,7 +52,7 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
         }
 
         // What was added before goes first, since it may have this group's previous append.
-        var shares = StoreBatch.MayShare(write) && (IsOwn ? OwnBatches is not null : _refusedAt is null);
+        var shares = StoreBatch.MayShare(write) && _aloneSince is null && (!IsOwn || OwnBatches is not null);
         if (!shares || _open?.HasRoomFor(write) == false) SendOpen(now);
         if (shares) (_open ??= new(isShared: true)).Add(held, write);
         else Begin(StoreBatch.Of(held, write), now);
@@ -67,7 +67,7 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
     /// <summary>A holder sees only its own appends. It would take a store that works through a queue for silent, and repeat them.</summary>
     public void Tick(MonotonicTime now)
     {
-        if (now - _refusedAt >= RefusalLasts) _refusedAt = null;
+        if (now - _aloneSince >= AloneFor) _aloneSince = null;
         foreach (var batch in _underWay.Where(batch => batch.HasEntries))
             foreach (var held in batch.Holds) held.Holder.OnStoreBusy(store.Site, _wroteAt);
     }
@@ -124,9 +124,9 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
     {
         _underWay.Remove(batch);
         if (batch.IsTrim) _trimming.Remove(batch.Holds[0]);
+        if (replies is null || (replies is [] && batch.Writes.Count > 1)) _aloneSince = now;
         if (replies is null)
         {
-            _refusedAt = now;
             foreach (var (held, write) in batch.Holds.Zip(batch.Writes)) Add(held, write.Request, now);
             return;
         }

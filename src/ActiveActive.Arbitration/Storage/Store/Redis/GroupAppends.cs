@@ -14,6 +14,9 @@ internal sealed class GroupAppends : IBatchedAppends
     private const int HeadArguments = 7;
     private const int ScriptsAtOnce = 2;
 
+    /// <summary>Stands for an append that the script has not made.</summary>
+    private static readonly LogReply LeftAlone = new(LogStatus.Gap, "", 0, default, 0, Log: null);
+
     private readonly ScriptedStore _store;
     private readonly GroupLogStore _logs;
     private readonly StrongKeys _keys;
@@ -48,10 +51,17 @@ internal sealed class GroupAppends : IBatchedAppends
             : await _logs.ExecuteAsync(group, request, incarnation, cancellationToken).ConfigureAwait(false);
     }
 
-    public Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken) =>
-        appends.All(append => append.Group.Value < _groups && append.Request.Entries.Count <= GroupLogStore.MaxEntries)
-            ? _lane.AppendAsync(appends, cancellationToken)
-            : Task.WhenAll(appends.Select(append => AppendAloneAsync(append, cancellationToken)));
+    /// <remarks>Unusual appends are made outside the lane, so that a damaged log fails no other batch.</remarks>
+    public async Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken)
+    {
+        var replies = appends.All(append => append.Group.Value < _groups && append.Request.Entries.Count <= GroupLogStore.MaxEntries)
+            ? await _lane.AppendAsync(appends, cancellationToken).ConfigureAwait(false)
+            : [.. appends.Select(_ => LeftAlone)];
+        if (!Array.Exists(replies, static reply => ReferenceEquals(reply, LeftAlone))) return replies;
+        return await Task.WhenAll(replies.Select((reply, i) =>
+            ReferenceEquals(reply, LeftAlone) ? AppendAloneAsync(appends[i], cancellationToken) : Task.FromResult(reply)))
+            .ConfigureAwait(false);
+    }
 
     private async Task<LogReply[]> RunAsync(IReadOnlyList<GroupAppend> appends)
     {
@@ -73,22 +83,14 @@ internal sealed class GroupAppends : IBatchedAppends
 
         var answer = (long[])(await _store.RunAsync(_script, keys, arguments).ConfigureAwait(false))!;
         var replies = new LogReply[appends.Count];
-        List<(int Index, Task<LogReply> Reply)> unusual = [];
         for (int i = 0, nextEpoch = replies.Length; i < replies.Length; i++)
         {
             var request = appends[i].Request;
-            if (answer[i] < 0)
-            {
-                unusual.Add((i, AppendAloneAsync(appends[i], CancellationToken.None)));
-                continue;
-            }
-
-            var epoch = request.Entries.Count > 0 ? request.Epoch : new(answer[nextEpoch++]);
-            replies[i] = new(LogStatus.Accepted, request.StoreIncarnation, request.Last, epoch, answer[i], Log: null);
+            var epoch = answer[i] < 0 || request.Entries.Count > 0 ? request.Epoch : new(answer[nextEpoch++]);
+            replies[i] = answer[i] < 0
+                ? LeftAlone : new(LogStatus.Accepted, request.StoreIncarnation, request.Last, epoch, answer[i], Log: null);
         }
 
-        if (unusual.Count > 0) await Task.WhenAll(unusual.Select(one => one.Reply)).ConfigureAwait(false);
-        foreach (var (index, reply) in unusual) replies[index] = await reply.ConfigureAwait(false);
         return replies;
     }
 

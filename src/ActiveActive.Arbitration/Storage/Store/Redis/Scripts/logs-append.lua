@@ -10,8 +10,9 @@ for g = 1, #KEYS do
   local log = redis.call('HMGET', key, 'i', 'e', 'n', 'l', 'r', 'c', 't', 'b', 'be')
   answer[g] = -1
   if log[1] == 'format 2 ' .. ARGV[at + 1] then log[1] = ARGV[at + 1] end -- see group-format.lua
+  local last_epoch = count == 0 and (after == log[8] and log[9] or string.match(redis.call('HGET', key, 'x' .. after) or '', '^%d+'))
   -- Behind what is committed an entry of an earlier holder may stand, where this one has sent another that is still to come.
-  if log[1] == ARGV[at + 1] and log[2] == epoch and log[3] == ARGV[at + 3] and log[4] == after and log[5] == '0'
+  if log[1] == ARGV[at + 1] and log[2] == epoch and log[3] == ARGV[at + 3] and log[4] == after and log[5] == '0' and (count > 0 or last_epoch)
       and (place <= math.max(committed, tonumber(log[8])) or string.sub(redis.call('HGET', key, 'x' .. after) or '', 1, #stamp) == stamp) then
     local fields = {'l', ''}
     for k = at + 7, at + 6 + count do
@@ -30,9 +31,7 @@ for g = 1, #KEYS do
       fields[#fields + 1] = 't'
       fields[#fields + 1] = string.format('%.0f', trimmable)
     end
-    if count == 0 then
-      epochs[#epochs + 1] = tonumber(place == tonumber(log[8]) and log[9] or string.match(redis.call('HGET', key, 'x' .. after), '^%d+'))
-    end
+    if count == 0 then epochs[#epochs + 1] = tonumber(last_epoch) end
     if #fields > 2 then redis.call('HSET', key, (table.unpack or unpack)(fields)) end
     answer[g] = committed
   end
