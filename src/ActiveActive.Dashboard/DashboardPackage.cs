@@ -14,6 +14,10 @@ internal sealed class DashboardPackage : ISiloPackage
     {
         var others = silo.Services.Count;
         silo.AddDashboard();
+        var profiler = silo.Services.Skip(others).Single(service => service.ServiceType == typeof(IIncomingGrainCallFilter));
+        silo.Services[silo.Services.IndexOf(profiler)] = ServiceDescriptor.Singleton<IIncomingGrainCallFilter>(
+            services => new WhileProfiling(profiler.RegisteredClass()!, services));
+
         // The collector is the first lifecycle participant; its type is not public. The other one counts calls, and already does so on
         // demand.
         var collector = silo.Services.Skip(others).First(service => service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>));
@@ -25,5 +29,16 @@ internal sealed class DashboardPackage : ISiloPackage
                 services, audience, () => (ILifecycleParticipant<ISiloLifecycle>)collector.ImplementationFactory!(services)));
         silo.Services.AddSingleton(new OperatorsPage(
             pages => pages.MapLazily("/dashboard", dashboard => dashboard.MapOrleansDashboard("/dashboard").TellSilos())));
+    }
+
+    /// <summary>The dashboard's filter costs a call as much when it times nothing.</summary>
+    private sealed class WhileProfiling(Type filter, IServiceProvider services) : IOccasionalFilter
+    {
+        private readonly IIncomingGrainCallFilter _filter = (IIncomingGrainCallFilter)ActivatorUtilities.CreateInstance(services, filter);
+        private readonly Func<bool> _isProfiling = DashboardInternals.IsProfiling(services);
+
+        public bool Concerns(IIncomingGrainCallContext context) => _isProfiling();
+
+        public Task Invoke(IIncomingGrainCallContext context) => _filter.Invoke(context);
     }
 }

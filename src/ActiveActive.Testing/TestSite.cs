@@ -63,8 +63,8 @@ public sealed class TestSite
     {
         for (var i = 0; i < _count; i++) await StartSiloAsync(i, cancellationToken).ConfigureAwait(false);
         // Before its first look at the arbiter a silo knows no group, and whatever a test asks of all groups would hold.
-        if (Services.GetService<StrongStateRuntime>() is { } strong)
-            await strong.Engine.Locator.ListAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (Services.GetService<IOwnership>() is { } strong)
+            await strong.Locator.ListAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Starts a further silo.</summary>
@@ -110,7 +110,7 @@ public sealed class TestSite
     /// <summary>Completes once its silos have seen all that run. Features such as the outbox wait for that.</summary>
     internal async Task WhenAcquaintedAsync(CancellationToken cancellationToken)
     {
-        foreach (var engine in _silos.OfType<WebApplication>().Select(s => s.Services.GetRequiredService<StrongStateRuntime>().Engine))
+        foreach (var engine in _silos.OfType<WebApplication>().Select(s => s.Services.GetRequiredService<IOwnership>()))
             while (!engine.Format.IsKnown)
                 await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TestSites.Pause, cancellationToken)).ConfigureAwait(false);
     }

@@ -17,6 +17,8 @@ internal sealed class IncomingCall(
 
     public object Grain => grain;
 
+    private IIncomingGrainCallContext Arrived => arrived;
+
     public MethodInfo ImplementationMethod => field ??= ReferenceEquals(grain, arrived.Grain)
         ? arrived.ImplementationMethod
         : FindImplementation();
@@ -40,6 +42,10 @@ internal sealed class IncomingCall(
     public object? Result { get => arrived.Result; set => arrived.Result = value; }
 
     public Response? Response { get => arrived.Response; set => arrived.Response = value; }
+
+    /// <summary>Orleans' own context of a call.</summary>
+    public static IIncomingGrainCallContext Within(IIncomingGrainCallContext call) =>
+        call is IncomingCall ours ? Within(ours.Arrived) : call;
 
     /// <summary>The filters that Orleans would run for a grain: those that are registered, and then its own.</summary>
     public static IIncomingGrainCallFilter[] FiltersOf(object grain, IIncomingGrainCallFilter[] registered) =>

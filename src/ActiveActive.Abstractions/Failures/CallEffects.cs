@@ -27,6 +27,9 @@ internal sealed class CallEffects
     /// <summary>Whether a step has been applied, may have been, or is still in flight.</summary>
     public bool MayBeApplied => Volatile.Read(ref _steps) > 0;
 
+    /// <summary>False for a web request.</summary>
+    public bool IsOfGrain { get; init; }
+
     /// <summary>Whether the call has been answered, so that it waits for none of the calls that it has made.</summary>
     public bool HasEnded { get; set; }
 

@@ -9,7 +9,7 @@ internal sealed class ExportConcerns(IServiceProvider services) : IConcernSource
     /// <inheritdoc/>
     public IEnumerable<Concern> Read()
     {
-        if (services.GetService<StrongStateRuntime>()?.Engine.Export is { IsOn: true } pause && pause.Known != ExportPause.Unknown)
+        if (services.GetService<ISiloContext>()?.Export is { IsOn: true } pause && pause.Known != ExportPause.Unknown)
             yield return new(
                 "ExportPause", "", "has paused the application for an export",
                 "finish it with 'activeactive export', or add --cancel to let the application run", IsCurrent: true, TimeSpan.Zero);

@@ -9,7 +9,7 @@ internal sealed class HomeSiteConcerns(IServiceProvider services) : IConcernSour
     /// <inheritdoc/>
     public IEnumerable<Concern> Read()
     {
-        if (services.GetService<StrongStateRuntime>()?.Engine is not { Options.HomeSite: { } own } engine) yield break;
+        if (services.GetService<IOwnership>() is not { Options.HomeSite: { } own } engine) yield break;
         if (engine.Reports.FindOtherHome() is { } other)
             yield return new(
                 "HomeSiteDiffers", "", $"has the home site {own}, and silo {other.Silo} has {other.Record.HomeSite?.Value ?? "none"}",

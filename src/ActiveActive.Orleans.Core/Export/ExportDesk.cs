@@ -10,7 +10,7 @@ namespace ActiveActive.Silo.Export;
 /// </summary>
 internal sealed class ExportDesk(
     StrongExport strong, ReplicatedExport replicated, ReminderExport reminders, SiteLeftovers leftovers, OldRows oldRows,
-    StrongStateRuntime runtime, IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses,
+    IOwnership engine, IArbiter arbiter, ISiteLink link, ISiloStatusOracle silos, SiloServices<IPauseService> pauses,
     PauseCopy copy, ProviderTables tables, WrittenParts written, SurveyedRows surveys)
 {
     /// <summary>Some providers insert a row twice if two writers find none.</summary>
@@ -18,14 +18,14 @@ internal sealed class ExportDesk(
 
     private Dictionary<string, int> Parts => new()
     {
-        ["strong"] = runtime.Groups, ["replicated"] = replicated.Partitions, ["reminders"] = reminders.Ranges, ["site"] = 1,
+        ["strong"] = engine.Groups, ["replicated"] = replicated.Partitions, ["reminders"] = reminders.Ranges, ["site"] = 1,
         ["rows"] = oldRows.Parts,
     };
 
-    private PauseRecord Pause => runtime.Engine.Export.Known;
+    private PauseRecord Pause => engine.Export.Known;
 
     public ExportingSite Describe() =>
-        new(link.Site, [link.Site, .. runtime.Engine.Sites.Members(link.Peers.Select(peer => peer.Site))], Parts, Name(Pause.Stage));
+        new(link.Site, [link.Site, .. engine.Sites.Members(link.Peers.Select(peer => peer.Site))], Parts, Name(Pause.Stage));
 
     /// <returns>The revision of the record.</returns>
     public async Task<long> PauseAsync(string stage, CancellationToken cancellationToken)
@@ -47,7 +47,7 @@ internal sealed class ExportDesk(
         var active = all.Sum(silo => (long)silo.Active);
         var waitsFor = members.Any(silo => silo.Value != SiloStatus.Active) ? $"a silo of site {link.Site} is stopping"
             : !await copy.TryRefreshAsync(cancellationToken) ? $"the store of site {link.Site} has not recorded the pause"
-            : active == 0 && runtime.Engine.Export.IsOn ? await replicated.FindUnsettledAsync() : null;
+            : active == 0 && engine.Export.IsOn ? await replicated.FindUnsettledAsync() : null;
         return new(
             [.. all.Select(silo => silo.Pause.Revision).Distinct()], active, all.Sum(silo => silo.Begun),
             all.OrderByDescending(silo => silo.Active).Select(silo => silo.Grain).FirstOrDefault(grain => grain is not null), waitsFor);

@@ -16,7 +16,7 @@ internal static class ExportHosting
     /// <summary>Its parts are no services: they cannot be made in a silo without strong state.</summary>
     private static ExportDesk Compose(IServiceProvider services)
     {
-        if (services.GetService<StrongStateRuntime>() is null)
+        if (services.GetService<IOwnership>() is null)
             throw new ConflictException("an export pauses the application through the arbiter, and this silo has none: set Arbiter:Kind.");
         var routes = Make<ExportRoutes>();
         var trial = Make<TableTrial>();

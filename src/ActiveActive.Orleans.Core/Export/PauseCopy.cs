@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Export;
 /// that starts in its absence would otherwise acknowledge writes that the export lacks (O11). Thread-safe.
 /// </summary>
 internal sealed partial class PauseCopy(
-    StrongStateRuntime runtime, IArbiter arbiter, IServiceProvider services, TimeProvider time, ILogger<PauseCopy> logger)
+    ISiloContext engine, IArbiter arbiter, IServiceProvider services, TimeProvider time, ILogger<PauseCopy> logger)
     : BackgroundService, ILifecycleParticipant<ISiloLifecycle>
 {
     private const string Name = "pause";
@@ -19,7 +19,7 @@ internal sealed partial class PauseCopy(
 
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
 
-    private ExportPause Pause => runtime.Engine.Export;
+    private ExportPause Pause => engine.Export;
 
     private IGrainStorage Store => field ??= services.GetRequiredKeyedService<IGrainStorage>(DefaultStorage.SiteStore);
 

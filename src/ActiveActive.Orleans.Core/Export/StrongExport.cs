@@ -11,7 +11,7 @@ namespace ActiveActive.Silo.Export;
 /// <summary>Exports the cells of strong state, which their group's holder lists, in whichever site that is. Thread-safe.</summary>
 internal sealed class StrongExport(
     ExportRoutes routes, ProviderWriter writer, ReplicatedExport replicated, ReminderExport reminders, StreamExport streams,
-    StrongStateRuntime runtime, IGrainFactory grains, TimeProvider time)
+    ISiloContext engine, IGrainFactory grains, TimeProvider time)
 {
     /// <summary>How long a group may be unowned: as long as a lost silo holds on to it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -100,11 +100,11 @@ internal sealed class StrongExport(
     }
 
     private Task<ReadOnlyMemory<byte>> PeekAsync(ExportStep step, GrainId grain, string state) =>
-        AskAsync(step, runtime.GroupOf(grain), holder => holder.PeekAsync(StateRecord.CellOf(grain, state)));
+        AskAsync(step, engine.GroupOf(grain), holder => holder.PeekAsync(StateRecord.CellOf(grain, state)));
 
     private async Task<T> AskAsync<T>(ExportStep step, GroupId group, Func<IGroupRecordsGrain, Task<T>> ask)
     {
-        var holder = grains.GetGrain<IGroupRecordsGrain>(StrongGroups.KeyIn(GroupRecordsGrain.Type, group, runtime.Groups));
+        var holder = grains.GetGrain<IGroupRecordsGrain>(StrongGroups.KeyIn(GroupRecordsGrain.Type, group, engine.Groups));
         for (var began = time.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(100), time, step.Stopping))
         {
             try

@@ -71,7 +71,7 @@ internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipa
         Require(SiloInternals.RuntimeOfReference(reference) is NotedCalls or FilteredCalls, "how grain references are made");
         RequestContext.Set(nameof(HookCheck), true);
         Require(SiloInternals.RemoveInPlace(nameof(HookCheck)) && RequestContext.Get(nameof(HookCheck)) is null, "its request context");
-        if (services.GetServices<IIncomingGrainCallFilter>().TakeWhile(filter => filter is not ApplicationBoundary)
+        if (services.GetServices<IIncomingGrainCallFilter>().TakeWhile(filter => filter is not IncomingCalls)
             .FirstOrDefault(filter => !OwnCalls.AreSeenBy(filter)) is { } early)
             throw new OrleansConfigurationException(
                 $"the call filter {early.GetType()} would run where its grain does not: register it within AddActiveActiveSilo.");

@@ -83,7 +83,7 @@ internal static class SiloSetup
         StandInJournals.Install(services);
         StandInQueues.Install(services);
         SharedBroadcasts.Install(services);
-        ApplicationBoundary.Arrange(services);
+        IncomingCalls.PutFirst(services);
     }
 
     private static OperationsKey? ReadKey(SiloOptions options)

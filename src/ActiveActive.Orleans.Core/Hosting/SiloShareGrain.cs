@@ -11,6 +11,6 @@ internal sealed class SiloShareGrain(IServiceProvider services) : Grain, ISiloSh
     public Task<SiloShare> GetAsync() => Task.FromResult(new SiloShare(
         services.GetService<ReplicationRuntime>() is { } replicated
             ? [.. Enumerable.Range(0, replicated.Keys.Count).Select(replicated.Relay.Owns)] : [],
-        services.GetService<StrongStateRuntime>() is { } strong
-            ? [.. Enumerable.Range(0, strong.Groups).Select(group => strong.Engine.FindHeld(new(group)) is not null)] : []));
+        services.GetService<IOwnership>() is { } strong
+            ? [.. Enumerable.Range(0, strong.Groups).Select(group => strong.FindHeld(new(group)) is not null)] : []));
 }

@@ -21,7 +21,7 @@ internal sealed partial class BackgroundImport(
 
     private readonly Dictionary<string, long> _failedAt = [];
 
-    private StrongStateRuntime? Strong => services.GetService<StrongStateRuntime>();
+    private IOwnership? Strong => services.GetService<IOwnership>();
 
     private IEnumerable<SiteId> Peers => services.GetService<ISiteList>().Needed(settings.Peers);
 
@@ -112,7 +112,7 @@ internal sealed partial class BackgroundImport(
     private bool MayImport() => services.GetService<ISiteList>()?.IsNeeded(settings.Site) != false
         && Peers.All(site => peers.Of(site) is not null)
         && services.GetService<SharingAgreement>()?.Read().Any() != true
-        && (Strong?.Engine is not { } engine || (!engine.Export.IsOn && engine.Locator.ReachesAll));
+        && (Strong is not { } engine || (!engine.Export.IsOn && engine.Locator.ReachesAll));
 
     private bool HasFailedLately(ImportSource source) =>
         _failedAt.TryGetValue(source.Key, out var at) && time.GetElapsedTime(at) < RetryPause;
@@ -163,7 +163,7 @@ internal sealed partial class BackgroundImport(
     private async Task EndAsync(ImportSource source, ImportPass pass)
     {
         var before = own.Known.Records.GetValueOrDefault(source.Key) ?? new();
-        await RecordAsync(source, pass, record => record.After(pass, time.GetUtcNow(), Strong?.Engine.Export.HasBegun == true));
+        await RecordAsync(source, pass, record => record.After(pass, time.GetUtcNow(), Strong?.Export.HasBegun == true));
         var after = own.Known.Records[source.Key];
         if (after.Obstacle is { } obstacle && obstacle != before.Obstacle)
             LogLeft(logger, pass.Rows > 0 ? LogLevel.Warning : LogLevel.Information, source.Subject, source.Provider, obstacle);

@@ -25,7 +25,7 @@ internal sealed class FormerStates(
         [.. services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Append(Link.Site).Order()];
 
     /// <inheritdoc/>
-    public bool WereExported => services.GetService<StrongStateRuntime>()?.Engine.Export.HasBegun == true;
+    public bool WereExported => services.GetService<ISiloContext>()?.Export.HasBegun == true;
 
     /// <inheritdoc/>
     public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class
@@ -80,9 +80,9 @@ internal sealed class FormerStates(
     {
         // A [StrongState] of that name has the record itself.
         if (ClassOf(state.Grain) is { } type && StateKinds.DeclaredBy(type).Contains((state.Name, StateKinds.Strong))) return default;
-        var runtime = services.GetService<StrongStateRuntime>() ?? throw new StateUnreadableException(
+        var strong = services.GetService<ISiloContext>() ?? throw new StateUnreadableException(
             $"the state '{state.Name}' of {state.Grain} is imported from strong state, which needs an arbiter: set Arbiter:Kind again.");
-        var records = GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), runtime.GroupOf(state.Grain), runtime.Groups);
+        var records = GroupRecordsGrain.Of(services.GetRequiredService<IGrainFactory>(), strong.GroupOf(state.Grain), strong.Groups);
         return (await records.ReadAsync(StateRecord.CellOf(state.Grain, state.Name))).Bytes;
     }
 

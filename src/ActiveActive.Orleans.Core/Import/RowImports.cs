@@ -11,7 +11,7 @@ internal sealed class RowImports(SiteProviders providers, ProviderReader reader,
     private static readonly MethodInfo Import =
         typeof(RowImports).GetMethod(nameof(ImportOneAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
     private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
 
@@ -39,11 +39,11 @@ internal sealed class RowImports(SiteProviders providers, ProviderReader reader,
     private async Task SeedAsync<T>(FormerState state, IGrainState<T> row)
     {
         if (services.GetService<IStateKinds>() is { } kinds) await kinds.RequireSharedAsync(state.Grain, state.Name);
-        var (group, cell) = (Runtime.GroupOf(state.Grain), StateRecord.CellOf(state.Grain, state.Name));
-        var records = GroupRecordsGrain.Of(Grains, group, Runtime.Groups);
+        var (group, cell) = (Engine.GroupOf(state.Grain), StateRecord.CellOf(state.Grain, state.Name));
+        var records = GroupRecordsGrain.Of(Grains, group, Engine.Groups);
         if (!(await records.ReadAsync(cell)).Bytes.IsEmpty) return;
         // Of two sites' rows the owner's counts, as when the grain imports.
-        if (Runtime.Engine.Locator.Locate(group).Holder?.Site is { } owner && owner != Runtime.Site)
+        if (Engine.Locator.Locate(group).Holder?.Site is { } owner && owner != Engine.Site)
             row = await shared.ReadAsync<T>(owner, state) ?? row;
         await records.SeedAsync(cell, providers.FormsOf(state).Encode(row.State));
     }

@@ -27,7 +27,7 @@ internal sealed partial class SharingAgreement(
     private bool _isRecorded;
 
     // Resolved late: the silo's call filters depend on every source of concerns.
-    private StrongStateRuntime Runtime => services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => services.GetRequiredService<IOwnership>();
 
     private GrainTypeResolver Types => services.GetRequiredService<GrainTypeResolver>();
 
@@ -59,7 +59,7 @@ internal sealed partial class SharingAgreement(
     {
         using var timer = new PeriodicTimer(Period, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
-            if (Runtime.Snapshot().LiveSites is { } live && live.Contains(settings.Site))
+            if (Engine.Reports.Snapshot().LiveSites is { } live && live.Contains(settings.Site))
                 await CompareAsync(settings.Peers.Intersect(live), stoppingToken);
     }
 
@@ -69,7 +69,7 @@ internal sealed partial class SharingAgreement(
         {
             foreach (var peer in settings.Peers)
                 if (await FindAsync(peer, Shared, PerSite, cancellationToken) is { } type
-                    && await Runtime.Engine.Sites.FindRunningAsync(await SessionsOfAsync(peer, cancellationToken), cancellationToken)
+                    && await Engine.Sites.FindRunningAsync(await SessionsOfAsync(peer, cancellationToken), cancellationToken)
                         is [_, ..])
                     throw new StrongStateSetupException(
                         $"site {peer} shares the grains '{type}', and site {settings.Site} would run them a second time: {Remedy}.");
@@ -119,7 +119,7 @@ internal sealed partial class SharingAgreement(
             .Min(StringComparer.Ordinal);
 
     private async Task<IReadOnlyList<SeenSession>> SessionsOfAsync(SiteId peer, CancellationToken cancellationToken) =>
-        (await Runtime.Engine.Sites.ListAsync(cancellationToken)).SessionsOf(peer);
+        (await Engine.Sites.ListAsync(cancellationToken)).SessionsOf(peer);
 
     [LoggerMessage(1, LogLevel.Warning, "site {Site} {What}: {Remedy}")]
     private static partial void LogDiffers(ILogger logger, SiteId site, string what, string remedy);

@@ -16,20 +16,13 @@ internal sealed class SiloInstallation(SiloSettings settings, IServiceProvider s
     public string? Id => settings.Store.Claim!.Label.Installation ?? _learned;
 
     /// <inheritdoc/>
-    public bool HasEarlierRelease => Runtime.Engine.Format.HasEarlierRelease;
+    public bool HasEarlierRelease => Engine.Format.HasEarlierRelease;
 
     /// <summary>Whether the arbiter has answered without groups. It gets no id before they are created.</summary>
-    private bool LacksGroups
-    {
-        get
-        {
-            var engine = Runtime.Engine;
-            lock (engine.Gate) return engine.Machine.HeardAt != MonotonicTime.Never && !engine.Machine.Groups.Any();
-        }
-    }
+    private bool LacksGroups => Engine.Read(static silo => silo.Machine.HeardAt != MonotonicTime.Never && !silo.Machine.Groups.Any());
 
     // Resolved late: much of the silo depends on replication.
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
     /// <inheritdoc/>
     public async Task LearnAsync() =>

@@ -66,7 +66,7 @@ internal sealed class StandInJournals(ILogViewAdaptorFactory? original, IService
             || ((grainStorage as StandInStorage)?.For(grainTypeName, services.GrainId) ?? grainStorage) is not StrongGrainStorage strong
             || silo.GetRequiredService<StrongActivations>().Running is not { } activation)
             return provider.MakeLogViewAdaptor(hostGrain, initialState, grainTypeName, grainStorage, services);
-        var cells = new GrainCells(silo.GetRequiredService<StrongStateRuntime>().Engine, services.GrainId, activation.UseRecords());
+        var cells = new GrainCells(silo.GetRequiredService<IStateHost>(), services.GrainId, activation.UseRecords());
         var place = new JournalPlace(grainTypeName, strong, activation, cells, services);
         return provider is LogStorage
             ? new EventJournal<TView, TEvent>(hostGrain, initialState, place, silo.GetRequiredService<JournalSnapshots>())

@@ -7,7 +7,7 @@ namespace ActiveActive.Silo;
 
 /// <summary>Moves partitions and groups until the layout is as an operator wants it. One silo of the site does so, step by step.</summary>
 internal sealed partial class StoreSpreader(
-    SiteLayout layout, SiteSilos silos, GroupTransfer groups, StrongStateRuntime strong, SiloSettings settings, ISiteList sites,
+    SiteLayout layout, SiteSilos silos, GroupTransfer groups, IOwnership strong, SiloSettings settings, ISiteList sites,
     TimeProvider time, ILogger<StoreSpreader> logger)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
@@ -40,7 +40,7 @@ internal sealed partial class StoreSpreader(
     {
         var move = Spreading.NextMove(step)!;
         // It also keeps silos of earlier releases from starting, which know nothing of a layout.
-        if (!strong.Engine.Format.IsTwo) throw new ConflictException("every silo of every site must have run with Strong:Format=2.");
+        if (!strong.Format.IsTwo) throw new ConflictException("every silo of every site must have run with Strong:Format=2.");
         await silos.RequireStoreAsync(move.To);
         await Task.WhenAll(store.Stores.Leases!.RenewAsync(move.From), store.Stores.Leases.RenewAsync(move.To));
         if (move.Phase == MovePhase.Rejoining) move = await groups.PlanAsync(move, cancellationToken);

@@ -23,7 +23,7 @@ internal sealed partial class BusyStreams(SharedStreams streams, IServiceProvide
     /// <summary>A stream can also be deactivated while its group stays, by an operator or for lack of memory.</summary>
     private static readonly TimeSpan WakeEvery = TimeSpan.FromMinutes(1);
 
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
     private IGrainFactory Grains => field ??= services.GetRequiredService<IGrainFactory>();
 
@@ -55,11 +55,11 @@ internal sealed partial class BusyStreams(SharedStreams streams, IServiceProvide
         {
             if (change is StrongEvent.Serving serving) served.Writer.TryWrite(serving.Group);
         };
-        foreach (var group in Runtime.Activations.Keys) served.Writer.TryWrite(group);
+        foreach (var group in Enumerable.Range(0, Engine.Groups)) served.Writer.TryWrite(new(group));
         await foreach (var group in served.Reader.ReadAllAsync(CancellationToken.None))
         {
             tended.RemoveWhere(held => held.IsClosed);
-            if (Runtime.Engine.FindHeld(group) is { Holder.Phase: >= HolderPhase.Serving } held && tended.Add(held))
+            if (Engine.FindHeld(group) is { Holder.Phase: >= HolderPhase.Serving } held && tended.Add(held))
                 _ = TendAsync(held, stoppingToken);
         }
     }
@@ -89,7 +89,7 @@ internal sealed partial class BusyStreams(SharedStreams streams, IServiceProvide
     /// <summary>One that fails does not keep the others asleep.</summary>
     private async Task WakeAsync(GroupId group, CancellationToken cancellationToken)
     {
-        var (keys, calls) = (await ReadAsync(GroupRecordsGrain.Of(Grains, group, Runtime.Groups)), new List<Task>());
+        var (keys, calls) = (await ReadAsync(GroupRecordsGrain.Of(Grains, group, Engine.Groups)), new List<Task>());
         foreach (var some in keys.Select(StreamKey.Parse).Where(id => streams.Names.Contains(id.ProviderName)).Chunk(WokenAtOnce))
         {
             cancellationToken.ThrowIfCancellationRequested();

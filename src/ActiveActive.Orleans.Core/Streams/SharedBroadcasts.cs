@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Streams;
 /// Makes Orleans' broadcast channels span the sites. An event is a call of each subscriber, so a relay forwards it like any other. This
 /// copies the events of a site-local subscriber to its twins.
 /// </summary>
-internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings settings, IServiceProvider services) : IIncomingGrainCallFilter
+internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings settings, IServiceProvider services) : IOccasionalFilter
 {
     private const string CopyKey = "aa.broadcast.copy";
 
@@ -25,10 +25,12 @@ internal sealed class SharedBroadcasts(SharedGrains grains, SiloSettings setting
 
     public static string ProviderOf(IInvokable call) => StreamInternals.ProviderOfChannel(call.GetArgument(0)!);
 
+    public bool Concerns(IIncomingGrainCallContext context) => context.InterfaceName == StreamInternals.BroadcastConsumer;
+
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.InterfaceName != StreamInternals.BroadcastConsumer || RequestContext.Remove(CopyKey)) return context.Invoke();
+        if (RequestContext.Remove(CopyKey)) return context.Invoke();
         var provider = ProviderOf(context.Request);
         // Not awaited: the twin may be in the same place, waiting for this grain's turn.
         if (grains.Of(context.TargetId.Type)?.Activations is GrainActivations.SiteLocal or GrainActivations.Split

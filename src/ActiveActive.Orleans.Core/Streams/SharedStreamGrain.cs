@@ -58,18 +58,18 @@ internal sealed class SharedStreamGrain : Grain, ISharedStreamGrain, IDisposable
     private long? _tidyAt;
 
     public SharedStreamGrain(
-        StrongStateRuntime runtime, SharedStreams streams, OrleansStreams orleans, StreamAudience audience, StreamReports reports,
+        IStateHost engine, SharedStreams streams, OrleansStreams orleans, StreamAudience audience, StreamReports reports,
         SiloSettings settings, TimeProvider time)
     {
         var (id, activation) = (StreamKey.Parse(this.GetPrimaryKeyString()), GrainContext.GetComponent<StrongActivation>()!);
         var provider = streams.Find(id.ProviderName) ?? throw new ConflictException(
             $"silo {settings.Silo.Name} does not share the stream provider '{id.ProviderName}'. "
             + "Give all silos the same providers and section Sharing.");
-        _cells = new(runtime.Engine, GrainContext.GrainId, activation.UseRecords());
-        _export = runtime.Engine.Export;
+        _cells = new(engine, GrainContext.GrainId, activation.UseRecords());
+        _export = engine.Export;
         _backlog = new(_cells, _deliveries.Values, settings.Streams.MaxBacklogBytes, time);
         _stream = new(
-            id, provider, activation, _backlog.Log, orleans, runtime.Engine.Locator, audience, reports, time, SaveSoon,
+            id, provider, activation, _backlog.Log, orleans, engine.Locator, audience, reports, time, SaveSoon,
             () => WriteAsync(_backlog.SaveAsync), gone => UnsubscribeAsync(gone.Id, gone.Site), _stopping.Token);
     }
 

@@ -8,17 +8,18 @@ namespace ActiveActive.Silo.Streams;
 /// consumer tells an agent the last token that it has had. One from the other queue would make it skip events, so each gets its own.
 /// </summary>
 internal sealed class TokensPerSite(SharedStreams streams, StrongActivations activations, IServiceProvider services)
-    : IIncomingGrainCallFilter
+    : IOccasionalFilter
 {
     private const int TokenArgument = 3;
 
     private OrleansStreams Orleans => field ??= services.GetRequiredService<OrleansStreams>();
 
+    public bool Concerns(IIncomingGrainCallContext context) =>
+        context.InterfaceName == StreamInternals.Consumer && activations.Of(context.TargetContext) is { IsRelay: false };
+
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.InterfaceName != StreamInternals.Consumer || activations.Of(context.TargetContext) is not { IsRelay: false })
-            return context.Invoke();
         if (context.TargetContext.GetComponent<Tokens>() is not { } tokens) context.TargetContext.SetComponent(tokens = []);
         var agent = new Agent((GuidId)context.Request.GetArgument(0)!, IsOfThisSite: context.SourceId?.IsSystemTarget() == true);
         return context.MethodName switch

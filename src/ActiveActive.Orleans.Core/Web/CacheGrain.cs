@@ -28,9 +28,9 @@ internal sealed class CacheGrain : Grain, ICacheGrain
     private Task? _loading;
     private Task? _evicting;
 
-    public CacheGrain(StrongStateRuntime runtime, TimeProvider time)
+    public CacheGrain(IStateHost engine, TimeProvider time)
     {
-        _cells = new(runtime.Engine, GrainContext.GrainId, GrainContext.GetComponent<StrongActivation>()!.UseRecords());
+        _cells = new(engine, GrainContext.GrainId, GrainContext.GetComponent<StrongActivation>()!.UseRecords());
         _time = time;
     }
 

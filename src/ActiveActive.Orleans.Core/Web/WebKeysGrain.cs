@@ -7,13 +7,13 @@ namespace ActiveActive.Silo.Web;
 /// <inheritdoc cref="IWebKeysGrain"/>
 /// <remarks>A worker that asks the group's holder, so that it works while that is still a silo of 0.2.0, which lacks this class.</remarks>
 [StatelessWorker(1), GrainType(Type), Reentrant]
-internal sealed class WebKeysGrain(StrongStateRuntime runtime) : Grain, IWebKeysGrain
+internal sealed class WebKeysGrain(ISiloContext engine) : Grain, IWebKeysGrain
 {
     public const string Type = "aa.web-keys";
 
     private string Cell => StateRecord.CellOf(GrainContext.GrainId, "ring");
 
-    private IStateRecords Group => GroupRecordsGrain.Of(GrainFactory, runtime.GroupOf(GrainContext.GrainId), runtime.Groups);
+    private IStateRecords Group => GroupRecordsGrain.Of(GrainFactory, engine.GroupOf(GrainContext.GrainId), engine.Groups);
 
     /// <inheritdoc/>
     public async Task<SealedRing> ReadAsync()

@@ -20,8 +20,8 @@ internal sealed record RefillStanding(IReadOnlyList<string> Incarnations, int Un
         var sites = (await notes.ReadAsync(Register.Sites, cancellationToken).ConfigureAwait(false)).Values;
         var peers = sites.Select(ReplicatedStore.ReadSite).Where(each => each.IsRegistered && each.Site.Value != site)
             .ExceptBy(without ?? [], each => each.Site).ToArray();
-        var isRestored =
-            (await notes.ReadAsync(Register.Layout, cancellationToken).ConfigureAwait(false)).ContainsKey(LayoutNotes.Restored);
+        var layout = await notes.ReadAsync(Register.Layout, cancellationToken).ConfigureAwait(false);
+        var isRestored = layout.ContainsKey(LayoutNotes.Restored) && !layout.ContainsKey(LayoutNotes.Incomplete);
         var partitions = await Task.WhenAll(stores.Select(async (store, partition) =>
         {
             // Only reads that need no script: the server has none until a silo of this version connects.

@@ -62,8 +62,11 @@ internal interface IRememberedState
 /// Before a call to a grain with replicated state, makes sure that its memory is not too old (G8), so that
 /// <see cref="IReplicatedState{T}.Value"/> never waits. After the call, turns failures into types that every caller knows.
 /// </summary>
-internal sealed class RememberedStateFilter(RememberedStates states, BothSitesWarnings warnings) : IIncomingGrainCallFilter
+internal sealed class RememberedStateFilter(RememberedStates states, BothSitesWarnings warnings) : IOccasionalFilter
 {
+    public bool Concerns(IIncomingGrainCallContext context) =>
+        context.TargetContext is { } activation && states.Find(activation) is not null;
+
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {

@@ -13,6 +13,9 @@ internal sealed record LayoutNotes(string? Name, int? Partitions, StoreLayout? L
     /// <summary>Marks a store that was filled from a backup or another store. All stores of one restore have one value.</summary>
     public const string Restored = "restore";
 
+    /// <summary>Beside it in store 0, if that backup was made before a refill had ended.</summary>
+    public const string Incomplete = "restore-incomplete";
+
     private const string DepartureOf = "departure-";
 
     public StoreLabel Label { get; private init; } = StoreLabel.None;

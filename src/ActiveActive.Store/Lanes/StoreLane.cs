@@ -24,6 +24,9 @@ public sealed class StoreLane<TRequest, TAnswer>(
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private int _running;
 
+    /// <summary>Whether its requests are batches already, so that waiting for more would only wake other threads.</summary>
+    internal bool SendsAtOnce { private get; init; }
+
     /// <summary>Sends a request, batched with others waiting.</summary>
     /// <exception cref="OverloadedException">Its partition's queue is full; not sent.</exception>
     public Task<TAnswer> RunAsync(TRequest request)
@@ -43,7 +46,9 @@ public sealed class StoreLane<TRequest, TAnswer>(
         }
 
         // Queued behind the work that can run now, so that its requests join this batch.
-        ThreadPool.UnsafeQueueUserWorkItem(static lane => _ = lane.PumpAsync(), this, preferLocal: false);
+        if (!SendsAtOnce) ThreadPool.UnsafeQueueUserWorkItem(static lane => _ = lane.PumpAsync(), this, preferLocal: false);
+        else
+            using (ExecutionContext.SuppressFlow()) _ = PumpAsync();
         return waiting.Task;
     }
 
@@ -55,7 +60,7 @@ public sealed class StoreLane<TRequest, TAnswer>(
             batchSizes?.Record(grains);
             try
             {
-                batch.Sort(static (one, other) => one.Request.Partition - other.Request.Partition);
+                if (bounds.Partitions > 1) batch.Sort(static (one, other) => one.Request.Partition - other.Request.Partition);
                 var answers = await run(batch.ConvertAll(static w => w.Request)).ConfigureAwait(false);
                 for (var i = 0; i < batch.Count; i++) batch[i].SetResult(answers[i]);
             }
@@ -65,7 +70,7 @@ public sealed class StoreLane<TRequest, TAnswer>(
                 foreach (var waiting in batch) waiting.TrySetException(error);
             }
 
-            await Task.Yield();
+            if (!SendsAtOnce) await Task.Yield();
         }
     }
 

@@ -18,15 +18,18 @@ internal static class BytePatch
     private const int MostPieces = 256;
 
     /// <summary>Makes the patch from one string to another.</summary>
+    /// <param name="before">The base.</param>
+    /// <param name="after">The result.</param>
+    /// <param name="kept">What its maker has kept of the base, which spares the search if it is true.</param>
     /// <returns>Null if it would be more than half as long as <paramref name="after"/>.</returns>
-    public static byte[]? Between(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
+    public static byte[]? Between(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, CommonRuns.Run kept = default)
     {
         var writer = new ArrayBufferWriter<byte>(128);
         BinaryPrimitives.WriteUInt64LittleEndian(writer.GetSpan(HeaderBytes), XxHash3.HashToUInt64(before));
         BinaryPrimitives.WriteUInt64LittleEndian(writer.GetSpan(HeaderBytes)[8..], XxHash3.HashToUInt64(after));
         writer.Advance(HeaderBytes);
         var done = 0;
-        foreach (var run in CommonRuns.Find(before, after).Append(new(0, after.Length, 0)))
+        foreach (var run in (kept.IsIn(before, after) ? [kept] : CommonRuns.Find(before, after)).Append(new(0, after.Length, 0)))
         {
             if (writer.WrittenCount + run.To - done > after.Length / 2) return null;
             if (run.To > done)

@@ -77,5 +77,10 @@ internal static class CommonRuns
     }
 
     /// <summary>Bytes that both strings have: where they begin in the earlier and in the later one.</summary>
-    public readonly record struct Run(int From, int To, int Length);
+    public readonly record struct Run(int From, int To, int Length)
+    {
+        public bool IsIn(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after) =>
+            Length > 0 && From <= before.Length - Length && To <= after.Length - Length
+            && before.Slice(From, Length).SequenceEqual(after.Slice(To, Length));
+    }
 }

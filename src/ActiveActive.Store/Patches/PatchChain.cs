@@ -19,9 +19,11 @@ internal readonly record struct PatchChain(long Cost)
     /// <param name="before">The stored state.</param>
     /// <param name="after">The next one.</param>
     /// <param name="mostCost">Limits the chain further than the state's size does.</param>
+    /// <param name="kept">See <see cref="BytePatch.Between"/>.</param>
     /// <returns>The patch, or null to write the state whole; and the chain after that write.</returns>
-    public (byte[]? Patch, PatchChain Chain) Next(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, int mostCost = int.MaxValue) =>
-        after.Length >= LeastState && BytePatch.Between(before, after) is { } patch
+    public (byte[]? Patch, PatchChain Chain) Next(
+        ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, int mostCost = int.MaxValue, CommonRuns.Run kept = default) =>
+        after.Length >= LeastState && BytePatch.Between(before, after, kept) is { } patch
         && With(patch.Length) is var longer && longer.Cost <= Math.Min(after.Length, mostCost) ? (patch, longer) : default;
 
     private PatchChain With(int patchBytes) => new(Cost + Math.Max(patchBytes, LeastCost));

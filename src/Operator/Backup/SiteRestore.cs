@@ -53,6 +53,10 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
 
         await Task.WhenAll(waiting).ConfigureAwait(false);
         if (strong is not null) await strong.FinishAsync([.. stores.Select(s => s.Site)], cancellationToken).ConfigureAwait(false);
+        if (backup.Unfilled > 0)
+            await own[0].UseAsync(
+                data => data.Notes.RegisterAsync(Register.Layout, LayoutNotes.Incomplete, backup.Id, isNew: false, cancellationToken),
+                cancellationToken).ConfigureAwait(false);
         var bond = $"{Guid.NewGuid():N}";
         foreach (var number in own.Used)
             bond = await own[number].UseAsync(

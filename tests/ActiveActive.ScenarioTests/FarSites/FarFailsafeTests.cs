@@ -31,7 +31,7 @@ public sealed class FarFailsafeTests
 
         sites.Advance(engine.Options.Timings.ChallengerSpan);
 
-        Assert.False(arbiter.StillDecides(engine.Machine.SessionRevision));
+        Assert.False(arbiter.StillDecides(engine.Read(silo => silo.Machine.SessionRevision)));
         await Until.TrueAsync("the city to stop", () => !engine.Reports.Snapshot().Groups.Any(group => group.IsServedHere));
     }
 
@@ -39,7 +39,7 @@ public sealed class FarFailsafeTests
     public async Task Heartbeats_FarSiteIsPromoted_End()
     {
         await using var sites = await StartInOutageAsync();
-        var session = sites["a"].Services.GetRequiredService<StrongStateRuntime>().Engine.Machine.SessionRevision;
+        var session = sites["a"].Services.GetRequiredService<IOwnership>().Read(silo => silo.Machine.SessionRevision);
 
         await sites.PromoteAsync();
 

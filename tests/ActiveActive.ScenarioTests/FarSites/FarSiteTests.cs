@@ -40,7 +40,7 @@ public sealed class FarSiteTests
 
         static bool IsTrimmed(OwnershipEngine engine)
         {
-            lock (engine.Gate) return engine.Held.Values.All(held => held.TailEntries == 0);
+            return engine.Read(silo => silo.Held.Values.All(held => held.Tail.Count == 0));
         }
     }
 

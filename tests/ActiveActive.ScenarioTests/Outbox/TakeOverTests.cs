@@ -42,10 +42,8 @@ public sealed class TakeOverTests
         await sites.B.Grains.Ledger("changed").AddAsync("last", [.. pairs.Select(pair => pair.To)]);
         foreach (var (_, to) in pairs) Assert.Equal("one two last", await to.UpToAsync("last"));
 
-        bool IsTrimmed(HeldGroup group, long place)
-        {
-            lock (EngineOf(sites.A).Gate) return group.TrimmedEverywhere([sites.A.Id, sites.B.Id]) >= place;
-        }
+        bool IsTrimmed(HeldGroup group, long place) =>
+            EngineOf(sites.A).Read(_ => group.TrimmedEverywhere([sites.A.Id, sites.B.Id]) >= place);
     }
 
     [Fact]

@@ -191,7 +191,7 @@ public sealed class SlowGrainTests
 
         Task WhenLullAsync(string what, Predicate<Lull> holds) => Until.TrueAsync(what, () =>
         {
-            lock (runtime.Engine.Gate) return holds(group.Admission.Lull!);
+            return runtime.Engine.Read(_ => holds(group.Admission.Lull!));
         });
     }
 

@@ -54,7 +54,7 @@ public sealed class GroupRemindersTests
         await table.RunAsync(
             new StrongOperation<ReminderTable, bool>(default, _ => (new ReminderTable { Reminders = old }, true), false),
             CancellationToken.None);
-        engine.Cells.Detach(table);
+        table.Release();
 
         await HandOverAsync(world, StrongWorld.B);
         Assert.Equal(400, (await OpenAsync(world["b-1"])).Count);

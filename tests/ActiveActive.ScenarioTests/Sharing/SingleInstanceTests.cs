@@ -63,8 +63,8 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
         var (inTime, late) = (Tick.Of(grain), Tick.Of(grain));
         await filter.Invoke((IIncomingGrainCallContext)inTime);
 
-        Task ticking;
-        lock (engine.Gate)
+        var ticking = Task.CompletedTask;
+        engine.Change(_ =>
         {
             Assert.True(activation.IsReady);
             sites.A.Clock.Advance(engine.Options.Timings.Duration * 2);
@@ -73,7 +73,7 @@ public sealed class SingleInstanceTests(SharedSites shared) : IClassFixture<Shar
             Assert.Throws<ArbiterUnreachableException>(() => grain.GetFencingToken());
             ticking = filter.Invoke((IIncomingGrainCallContext)late);
             Assert.Equal((true, false), (inTime.HasRun, late.HasRun));
-        }
+        });
 
         // S35: nobody has taken over, so the tick runs after the next renewal.
         await ticking.WaitAsync(LastResort.Limit);

@@ -24,8 +24,7 @@ public sealed class ActivationLeaseTests
 
         (bool, bool) AreEmpty()
         {
-            lock (runtime.Engine.Gate)
-                return (runtime.Engine.Machine.RosterOf(new(0))!.IsEmpty, runtime.Placed[new(0)].Sublease.Machine.IsVacant);
+            return runtime.Engine.Read(own => (own.Machine.RosterOf(new(0))!.IsEmpty, runtime.Placed[new(0)].Sublease.Machine.IsVacant));
         }
     }
 }

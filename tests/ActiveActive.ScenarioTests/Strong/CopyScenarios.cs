@@ -96,8 +96,8 @@ public sealed class CopyScenarios
 
         int MayExist(string prefix)
         {
-            lock (engine.Gate)
-                return Enumerable.Range(0, 100).Count(key => engine.Held[new(0)].Names.MayExist($"tests.purse/{prefix} {key}|purse"));
+            var tail = engine.FindHeld(new(0))!.Tail;
+            return Enumerable.Range(0, 100).Count(key => tail.MayExist($"tests.purse/{prefix} {key}|purse"));
         }
     }
 }

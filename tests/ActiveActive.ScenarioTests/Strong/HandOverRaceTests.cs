@@ -23,7 +23,7 @@ public sealed class HandOverRaceTests
             StoreIncarnation = world.Record(group).InSync.Single(m => m.Site == B).StoreIncarnation,
         };
         var fenced = await world.StoreB.ExecuteAsync(group, trim, CancellationToken.None);
-        silo.Engine.Step(now => held.Holder.OnReply(B, trim, fenced, now), held);
+        silo.Engine.Step(silo => held.Holder.OnReply(B, trim, fenced, silo.Now), held);
         var call = GrainOf(silo, key).AddAsync(1, default);
         answers.SetResult();
 

@@ -83,7 +83,7 @@ public sealed class StrongActivationTests
         await world["a-1"].Grains.GetGrain<IStrongGroupGrain>(group.Value).HandOverAsync(B).WaitAsync(Limit);
         await world.UntilAsync("site b serves it", () => world.ServerOf(group)?.Site == B);
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = world[silo].Engine.Locator.ArrivalUnless(group, () => false)!.Value.Register(told.SetResult);
+        await using var registration = world[silo].Engine.Locator.ArrivalUnless(group, _ => false)!.Value.Register(told.SetResult);
 
         await world["b-1"].Grains.GetGrain<IStrongGroupGrain>(group.Value).HandOverAsync(A).WaitAsync(Limit);
 
@@ -99,7 +99,7 @@ public sealed class StrongActivationTests
         await GrainOf(world["b-1"], key).AddAsync(5, default).WaitAsync(Limit);
         using var late = new ManualResetEventSlim();
         // Whoever asks last is told first.
-        await using var registration = world["b-1"].Engine.Locator.ArrivalUnless(world.GroupOf(key), () => false)!.Value
+        await using var registration = world["b-1"].Engine.Locator.ArrivalUnless(world.GroupOf(key), _ => false)!.Value
             .Register(late.Wait);
         try
         {

@@ -47,7 +47,7 @@ public sealed class TestHostTests
             var (engine, deadlines) = (await second.Task, new HashSet<TimeSpan>());
             await Until.TrueAsync("site b to renew its lease twice", () =>
             {
-                lock (engine.Gate) return deadlines.Add(engine.Machine.LeaseDeadline.SinceStart) && deadlines.Count > 3;
+                return deadlines.Add(engine.Read(silo => silo.Machine.LeaseDeadline.SinceStart)) && deadlines.Count > 3;
             });
         }
     }

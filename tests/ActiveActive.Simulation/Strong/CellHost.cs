@@ -164,7 +164,7 @@ internal sealed class CellHost
     {
         var store = _simulation.Store(Silo.Site);
         if (store.IsDown || !store.Group(Held.Group).IsHeldBy(Held.Source)) return false;
-        var cell = Held.TailOf(name).Aggregate(
+        var cell = Held.Tail.Of(name).Aggregate(
             store.Group(Held.Group).Current.Cells.GetValueOrDefault(name) ?? StoredCell.None(name),
             (stored, entry) => stored.After(entry.Place, entry.Body));
         if (CellInvariants.Difference(cell, Last.Cells.GetValueOrDefault(name)) is { } difference)

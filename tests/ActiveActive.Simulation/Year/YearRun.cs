@@ -110,7 +110,7 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
 
         MonotonicTime HeardAt()
         {
-            lock (engine.Gate) return engine.Machine.HeardAt;
+            return engine.Read(silo => silo.Machine.HeardAt);
         }
     }
 

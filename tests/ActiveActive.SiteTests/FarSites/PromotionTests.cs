@@ -118,7 +118,8 @@ public sealed class PromotionTests
         Assert.All(lost, one => Assert.True(one.IsCertain));
         await back.FinishAsync(await back.UnfenceAsync(state, Stop), stores.Keys, Stop);
         Assert.Null(await back.LookAsync(Stop));
-        await Until.TrueAsync("every silo to go by the city's arbiter", () => sites.All.All(site => Engine(site).IsFar(sites["c"].Id)));
+        await Until.TrueAsync("every silo to go by the city's arbiter", () =>
+            sites.All.All(site => Engine(site).Reports.IsFar(sites["c"].Id)));
         return [.. lost.Select(one => $"{one.Cell.Split('/', '|')[1]} {State(one.Value)}").Order(StringComparer.Ordinal)];
 
         string State(ReadOnlyMemory<byte> value) =>

@@ -148,6 +148,6 @@ public sealed class GuestTests(GuestSites sites) : IClassFixture<GuestSites>
     private StrongActivation Find(int silo, ILedger ledger)
     {
         var runtime = sites.RuntimeOf(silo);
-        lock (runtime.Engine.Gate) return Assert.Single(runtime.Placed[new(0)].Active, one => one.Context.GrainId == ledger.GetGrainId());
+        return Assert.Single(runtime.Placed[new(0)].Find(one => one.Context.GrainId == ledger.GetGrainId()));
     }
 }

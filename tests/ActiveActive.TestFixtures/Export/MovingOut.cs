@@ -143,7 +143,7 @@ internal sealed class MovingOut(Action<ISiloBuilder, string> addProvider) : IAsy
         await Task.WhenAll(Enumerable.Range(0, 600).Select(key => IncrementAsync(a, $"many {key}")));
         // So that some are read from the store's cells, some from the log, and one has a version in each.
         var engine = Sites.A.Services.GetRequiredService<StrongStateRuntime>().Engine;
-        await Until.TrueAsync("the logs to be trimmed", () => Enumerable.Range(0, 2).All(g => engine.FindHeld(new(g))!.TailEntries == 0));
+        await Until.TrueAsync("the logs to be trimmed", () => Enumerable.Range(0, 2).All(g => engine.FindHeld(new(g))!.Tail.Count == 0));
         await IncrementAsync(a, "many 0");
         await b.Script<OwnedAgain>("o").AskAsync(g => g.Sum.UpdateAsync(now => now.Count = 4));
         await a.Script<MergedAgain>("emptied").DoAsync(g => g.Sum.ClearStateAsync());

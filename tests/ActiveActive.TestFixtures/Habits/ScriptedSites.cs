@@ -112,16 +112,13 @@ public sealed class ScriptedSites : IAsyncLifetime
         await Until.TrueAsync("the move to look for a lull", () => move.IsCompleted || Array.Exists(silos, EndLull));
         await move;
 
-        static bool EndLull(StrongStateRuntime silo)
+        static bool EndLull(StrongStateRuntime silo) => silo.Engine.Change(_ =>
         {
-            lock (silo.Engine.Gate)
-            {
-                var group = silo.Activations[new(0)].Admission;
-                var isLooking = group.Lull is not null;
-                group.Lull = null;
-                return isLooking;
-            }
-        }
+            var group = silo.Activations[new(0)].Admission;
+            var isLooking = group.Lull is not null;
+            group.Lull = null;
+            return isLooking;
+        });
     }
 
     /// <summary>Hands the group to the site that does not own it.</summary>

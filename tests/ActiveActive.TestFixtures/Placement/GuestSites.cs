@@ -42,8 +42,7 @@ public sealed class GuestSites : IAsyncLifetime
             await Until.TrueAsync("each silo to know the others", () =>
             {
                 var engine = RuntimeOf(silo).Engine;
-                lock (engine.Gate)
-                    return engine.Machine.OtherSilos(engine.Now).Count() == 2 && Get<DeployedClasses>(silo).InSite.Length == 2;
+                return engine.Read(own => own.Machine.OtherSilos(own.Now).Count()) == 2 && Get<DeployedClasses>(silo).InSite.Length == 2;
             });
     }
 

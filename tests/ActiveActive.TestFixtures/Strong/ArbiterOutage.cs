@@ -30,6 +30,6 @@ internal static class ArbiterOutage
 
     private static bool HasFreshHeartbeats(OwnershipEngine engine, TimeSpan lease)
     {
-        lock (engine.Gate) return engine.Held.Values.All(held => held.Holder.HeartbeatDeadline - engine.Now > lease * 0.9);
+        return engine.Read(silo => silo.Held.Values.All(held => held.Holder.HeartbeatDeadline - silo.Now > lease * 0.9));
     }
 }

@@ -8,7 +8,7 @@ internal static class SuddenHandOvers
     public static bool HandOver(this OwnershipEngine engine, GroupId group, SiteId to)
     {
         var hasBegun = false;
-        engine.Step(now => hasBegun = engine.Machine.HandOver(group, to, now));
+        engine.Step(silo => hasBegun = silo.Machine.HandOver(group, to, silo.Now));
         return hasBegun;
     }
 }

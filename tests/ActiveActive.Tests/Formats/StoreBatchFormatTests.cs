@@ -25,6 +25,24 @@ public sealed class StoreBatchFormatTests
     }
 
     [Fact]
+    public void Trims()
+    {
+        var result = StoredResult.Create(OperationId.Parse("o1"), DateTimeOffset.UnixEpoch, "r"u8);
+        CommitBody[] bodies =
+        [
+            new("one", [], [], Bytes("whole")) { Records = [new(7, result.Record)] },
+            new("two", [result], [OperationId.Parse("o0")], Bytes("patch")) { IsPatch = true },
+        ];
+        var plan = TrimPlan.Of([.. bodies.Select(body => body with { Term = "0123456789ab" })
+            .Select((body, i) => (new LogEntry(new(7), 11 + i, default, body.Encode()), body))]);
+        var trim = new StoreRequest(0, StoreRequestKind.Trim, new(7), "nonce") { StoreIncarnation = "b0", Trim = 12 };
+        GroupAppend[] trims = [new(new(3), trim), new(new(63), trim with { Plan = plan })];
+
+        Capture.Holds(
+            "store-trims", 1, StoreCodec.EncodeTrims(trims).ToArray(), bytes => Meaning(StoreCodec.DecodeTrims(bytes)), Meaning(trims));
+    }
+
+    [Fact]
     public void Answers()
     {
         LogReply[] replies = [new(LogStatus.Accepted, "", 42, new(8), 39, Log: null), new(LogStatus.Gap, "", 7, new(2), 5, Log: null)];
@@ -39,7 +57,14 @@ public sealed class StoreBatchFormatTests
         return writer.WrittenSpan.ToArray();
     }
 
+    private static string Meaning(TrimPlan? plan) => plan is null ? "" : string.Join(' ', (object[])
+    [
+        plan.From, plan.To, plan.IsFormatTwo, .. plan.Terms,
+        .. plan.Cells.Select(cell => $"{cell.Name} {cell.Last} {string.Join(' ', cell.Steps ?? [])}"),
+        .. plan.Batches.Select(batch => $"{batch.Place} {string.Join(' ', batch.Records)}"),
+    ]);
+
     private static string Meaning(GroupAppend[] appends) => string.Join('\n', appends.Select(append =>
-        $"{append.Group} {append.Request with { Entries = [] }} "
+        $"{append.Group} {append.Request with { Entries = [] }} {Meaning(append.Request.Plan)}"
         + string.Join(' ', append.Request.Entries.Select(one => $"{one.Epoch} {one.Sequence} {one.Operation} {Text(one.Body)}"))));
 }

@@ -23,6 +23,7 @@ internal static class StrongTargets
         Binary("store-reply", b => StoreCodec.DecodeReply(b), WriteReply) with { IsCanonical = false },
         Binary("store-cells", b => StoreCodec.DecodeReceive(b), r => StoreCodec.EncodeReceive(r.Group, r.Holder, r.Attempt, r.Cells)),
         Binary("store-appends", b => StoreCodec.DecodeAppends(b), appends => StoreCodec.EncodeAppends(appends).ToArray()),
+        Binary("store-trims", b => StoreCodec.DecodeTrims(b), trims => StoreCodec.EncodeTrims(trims).ToArray()),
         Binary("store-answers", b => StoreCodec.DecodeAnswers(b), StoreBatchFormatTests.Encode),
         Binary("store-prepare", b => StoreCodec.DecodePrepare(b), StoreCodec.EncodePrepare),
         Binary("log-entry-body", b => CommitBody.Decode(b), body => body.Encode()),

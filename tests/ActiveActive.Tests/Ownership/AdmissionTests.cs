@@ -61,6 +61,18 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void Race_CallMayBelongToWorkThatNobodyDated_IsServedUntilStuckGrainsCanBeTold()
+    {
+        var departure = Depart(active: 1);
+        var undated = Later with { MayBeEarlier = true };
+        Assert.Equal(ActivationFate.Ends, AtRelay(undated).Fate);
+
+        Look(departure, 200);
+
+        Assert.Equal(RulingKind.Wait, AtRelay(undated with { Grain = GrainId.Create("test", "third") }).Kind);
+    }
+
+    [Fact]
     public void Race_EarlierCallIsSlowToComeBack_ItsGrainIsLetInAndWaitsOnlyAWhile()
     {
         var departure = Depart(active: 1);

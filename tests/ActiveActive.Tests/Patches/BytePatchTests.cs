@@ -35,6 +35,22 @@ public sealed class BytePatchTests
         Assert.InRange(BytePatch.Between(Feed(9), Feed(10))!.Length, 1, 300);
     }
 
+    [Theory]
+    [InlineData(0, 100, 9_000)]
+    [InlineData(0, 101, 8_000)]
+    [InlineData(1, 100, 9_000)]
+    [InlineData(0, 100, int.MaxValue)]
+    public void Between_WhatWasKeptIsToldRightlyOrNot_GivesTheResult(int from, int to, int length)
+    {
+        var before = Noise(new(1), 9_000);
+        byte[] after = [.. Noise(new(2), 100), .. before, 7];
+
+        var patch = BytePatch.Between(before, after, new(from, to, length));
+
+        Assert.InRange(patch!.Length, 1, 200);
+        Assert.Equal(after, BytePatch.Apply(before, [patch]).ToArray());
+    }
+
     [Fact]
     public void Between_NothingInCommon_IsNull() => Assert.Null(BytePatch.Between(Noise(new(1), 9_000), Noise(new(2), 9_000)));
 

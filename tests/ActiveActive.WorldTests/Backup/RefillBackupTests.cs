@@ -41,6 +41,22 @@ public sealed class RefillBackupTests() : ReplicatedStoreTests(new RedisProcess(
     }
 
     [Fact]
+    public async Task Backup_OfAStoreRestoredFromAnIncompleteOne_IsIncompleteToo()
+    {
+        var name = Path.Combine(TestFolder.Create(), "site.backup");
+        await using (await ConnectAsync())
+        await using (var file = File.Create(name))
+            await BackUpAsync(file, allowsIncomplete: true);
+        await using var redis = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
+        await redis.GetServers()[0].FlushAllDatabasesAsync();
+
+        var restore = new SiteRestore(A, [new StoreSet(A, Server.ConnectionString, "test")], null, TimeProvider.System);
+        await BackupFile.ReadAsync(name, (header, _, records) => restore.RunAsync(header, records(default), default), default);
+
+        Assert.Equal(64, (await BackUpAsync(Stream.Null, allowsIncomplete: true)).Unfilled);
+    }
+
+    [Fact]
     public Task Backup_OfAStoreThatWasEmptiedUnnoticed_IsRefused() => AssertRefusedAsync("the store of site a has nothing", Stream.Null);
 
     [Fact]

@@ -43,32 +43,38 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
     }
 
     [Fact]
-    public async Task Trim_AppendsCameThroughThisSiloOrAnother_TakesOneScriptOrTwo()
+    public async Task Trim_WithAPlanThatFitsOrNot_ReadsNoEntryOrMakesItsOwn()
     {
-        await using var own = await ConnectAsync(batches: true);
-        await using var other = await ConnectAsync(batches: true);
-        await CreateAsync(own, new(1), new GroupLog(Life));
-        var scripts = new List<long>();
-
-        foreach (var (after, silo) in new[] { own, own, other, own }.Index())
+        await using var store = await ConnectAsync(batches: true);
+        await CreateAsync(store, new(1), new GroupLog(Life));
+        var tail = new GroupTail(filterBytes: 1024);
+        var trim = new StoreRequest(1, StoreRequestKind.Trim, new(1), "x") { StoreIncarnation = Life };
+        for (var place = 1; place <= 5; place++)
         {
-            var (place, body) = (after + 1, new CommitBody($"cell é{after}", [], [], new byte[1]) { Term = "0123456789ab" });
-            var trim = new StoreRequest(place, StoreRequestKind.Trim, new(1), "x") { StoreIncarnation = Life, Trim = place };
-            var append = trim with
-            {
-                Kind = StoreRequestKind.Append,
-                After = after,
-                Entries = [new(new(1), place, default, body.Encode())],
-                Committed = place,
-            };
-            await silo.ExecuteAsync(new(1), append, Life, Cancellation);
-            var before = await CallsOfAsync("hstrlen");
-            Assert.Equal(place, (await own.ExecuteAsync(new(1), trim, Life, Cancellation)).Confirmed);
-            scripts.Add(await CallsOfAsync("hstrlen") - before);
+            var body = new CommitBody($"cell é{place}", [], [], new[] { (byte)place }) { Term = "0123456789ab" };
+            var entry = new LogEntry(new(1), place, default, body.Encode());
+            var append = trim with { Kind = StoreRequestKind.Append, After = place - 1, Entries = [entry], Committed = place };
+            await store.ExecuteAsync(new(1), append with { Trim = place }, Life, Cancellation);
+            tail.Add(entry, body);
         }
 
-        // The first has to learn the generation.
-        Assert.Equal([2, 1, 2, 1], scripts);
+        // The first has to learn the generation. The third would leave an entry out.
+        var scripts = new List<long>();
+        foreach (var (from, to) in new[] { (0, 1), (1, 2), (3, 4), (5, 5) })
+        {
+            var before = await CallsOfAsync("evalsha");
+            var reply = await store.ExecuteAsync(new(1), trim with { Trim = to, Plan = tail.Plan(from, to) }, Life, Cancellation);
+            Assert.Equal(to, reply.Confirmed);
+            scripts.Add(await CallsOfAsync("evalsha") - before);
+        }
+
+        Assert.Equal([2, 1, 2, 2], scripts);
+        using var redis = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
+        foreach (var place in Enumerable.Range(1, 5))
+        {
+            var state = await redis.GetDatabase().HashGetAsync(new StrongKeys("test").Cell(new(1), "0.1", $"cell é{place}"), "s");
+            Assert.Equal([(byte)place], ((ReadOnlyMemory<byte>)state).ToArray());
+        }
     }
 
     /// <summary>
@@ -102,17 +108,16 @@ public sealed class RedisGroupLogTests() : GroupLogConformance(new RedisProcess(
 
     /// <summary>The same for appends that travel together.</summary>
     [Theory]
-    [InlineData("log[1] == ARGV[at + 1] and ", "")]
+    [InlineData("(log[1] == ARGV[at + 1] or ", "(true or ")]
     [InlineData("log[2] == epoch and ", "")]
     [InlineData("log[3] == ARGV[at + 3] and ", "")]
     [InlineData("and log[4] == after ", "")]
     [InlineData("and log[5] == '0'", "")]
-    [InlineData("or '', 1, #stamp) == stamp", "or '', 1, #stamp) ~= nil")]
-    [InlineData("math.min(committed, place)", "committed")]
-    [InlineData("trimmable = math.min(trimmable, committed)", "")]
-    [InlineData("if committed > tonumber(log[6])", "if false")]
-    [InlineData("if trimmable > tonumber(log[7])", "if true")]
-    [InlineData("at = at + 7 + count", "at = 1")]
+    [InlineData("and committed >= tonumber(log[6])", "")]
+    [InlineData("(is_settled or stamp == epoch)", "true")]
+    [InlineData("or ARGV[at + 8] ~= log[6]", "")]
+    [InlineData("trims and at + 5 or at + 7", "at + 5")]
+    [InlineData("has_entries and epoch or stamp", "epoch")]
     public async Task Execute_RuleLeftOutOfTheScriptForMany_IsNoticed(string rule, string instead)
     {
         Assert.Equal(2, GroupAppends.Script.Text.Split(rule).Length);

@@ -1,4 +1,7 @@
+using System.Runtime.ExceptionServices;
+using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.CodeGeneration;
 using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
@@ -6,51 +9,78 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// The last of our incoming filters. The application's, which follow, see only its own calls to its real grains, and none of our entries in
-/// the request context (S31). They see the caller as the source, whichever silo has sent the call on (S36).
+/// Runs the application's filters and its method. They see only its own calls to its real grains, and none of our entries in the request
+/// context (S31); and the caller as the source, whichever silo has sent the call on (S36). The outcome that a failure reports is made true
+/// of the whole call (S5).
 /// </summary>
-internal sealed class ApplicationBoundary(IServiceProvider services) : IIncomingGrainCallFilter
+/// <remarks>It follows our filters that refuse a call before it begins, since their refusals are true as they are.</remarks>
+internal sealed class ApplicationBoundary(IIncomingGrainCallFilter[] theirs, DeepCopier<Response> responses, IServiceProvider services)
+    : IIncomingGrainCallFilter
 {
-    // Resolved late: it is one of them.
-    private IIncomingGrainCallFilter[] Later =>
-        field ??= [.. services.GetServices<IIncomingGrainCallFilter>().SkipWhile(filter => filter != this).Skip(1)];
+    private readonly IRefusalLog? _refusals = services.GetService<IRefusalLog>();
 
-    private IIncomingGrainCallFilter[] LaterOurs => field ??= Array.FindAll(Later, OwnCalls.AreSeenBy);
+    public Task Invoke(IIncomingGrainCallContext context) => RunAsync(context, counted: null);
 
-    /// <summary>No filter of its own: each costs a short call several per cent.</summary>
-    private CallWatch Watch => field ??= new(Enter, services.GetService<IRefusalLog>());
-
-    private DeepCopier<Response> Responses => field ??= services.GetRequiredService<DeepCopier<Response>>();
-
-    /// <summary>Puts our filters before it and the application's after it, each in their order. Safe to call again.</summary>
-    public static void Arrange(IServiceCollection services)
+    /// <param name="context">The call.</param>
+    /// <param name="counted">The activation among whose running calls it has yet to be counted.</param>
+    public async Task RunAsync(IIncomingGrainCallContext context, StrongActivation? counted)
     {
-        var places = Enumerable.Range(0, services.Count).Where(i => services[i].ServiceType == typeof(IIncomingGrainCallFilter)).ToArray();
-        var filters = places.Select(i => services[i]).OrderBy(filter => (filter.Registrar() ?? filter.LikelyClass()) switch
+        var running = counted?.BeginCall(context.Request.GetMethodName());
+        var effects = IsWatched(context) ? CallEffects.Current = new() { IsOfGrain = true } : null;
+        try
         {
-            var type when type == typeof(ApplicationBoundary) => 1,
-            var type => OwnCalls.IsOurs(type) ? 0 : 2,
-        }).ToArray();
-        foreach (var (place, filter) in places.Zip(filters)) services[place] = filter;
+            var source = CallSource.Take(context);
+            HiddenContext.Hide();
+            if (FiltersOf(context) is [_, ..] filters)
+            {
+                var filtered = new IncomingCall(context, source, context.Grain, filters, responses).Invoke();
+                effects?.OnWaiting();
+                await filtered;
+                return;
+            }
+
+            var call = context.Request.Invoke();
+            effects?.OnWaiting();
+            var response = await call;
+            if (response.Exception is { } thrown) ExceptionDispatchInfo.Throw(thrown);
+            context.Response = responses.Copy(response);
+        }
+        catch (Exception error)
+        {
+            _refusals?.OnEscaped(context.TargetId, error);
+            if (effects is not null && Correct(error, effects, context.Request) is { } whole) throw whole;
+            throw;
+        }
+        finally
+        {
+            effects?.HasEnded = true;
+            counted?.EndCall(running!);
+        }
     }
 
-    public Task Invoke(IIncomingGrainCallContext context) => Watch.RunAsync(context);
+    /// <summary>Reads apply nothing, timers have no caller, and the runtime's own grains know their outcomes.</summary>
+    private static bool IsWatched(IIncomingGrainCallContext context) =>
+        context.Request is IRequest request && (request.Options & InvokeMethodOptions.ReadOnly) == 0
+        && !context.TargetId.IsSystemTarget() && request.GetTarget() is not (ISiteExtension or ITransactionCoordinator or StrongGroupGrain);
 
-    private Task Enter(IIncomingGrainCallContext context)
+    private static ActiveActiveException? Correct(Exception error, CallEffects effects, IInvokable request)
     {
-        var source = CallSource.Take(context);
-        HiddenContext.Hide();
-        if (context.Grain is IManagementGrain && services.GetService<SharedManagement>() is { } management)
-            return RunAsync(context, source, management.IsOwnCall ? [] : [.. Later, management]);
-        var hasTheirs = Later.Length > LaterOurs.Length || context.Grain is IIncomingGrainCallFilter;
-        if (!hasTheirs) return context.Invoke();
-        if (context.Grain is StrongRelay || OwnCalls.Includes(context.Request))
-            return RunAsync(context, source, Array.FindAll(IncomingCall.FiltersOf(context.Grain, LaterOurs), OwnCalls.AreSeenBy));
-        return source == context.SourceId ? context.Invoke() : RunAsync(context, source, IncomingCall.FiltersOf(context.Grain, Later));
+        // The reminder would take it for the timeout of its own call, which means that the grain is still at work.
+        if (error is TimeoutException && effects.HasUnansweredCall && request.GetInterfaceType() == typeof(IStrongRemindable))
+            return new OutcomeUnknownException($"a call that the reminder's tick made was not answered: {error.Message}");
+        return effects.Correct(error, TransactionFailures.Translate(error));
     }
 
-    private Task RunAsync(IIncomingGrainCallContext context, GrainId? source, IIncomingGrainCallFilter[] filters) =>
-        new IncomingCall(context, source, context.Grain, filters, Responses).Invoke();
+    private IIncomingGrainCallFilter[] FiltersOf(IIncomingGrainCallContext context)
+    {
+        var (grain, registered) = (context.Grain, IOccasionalFilter.Among(theirs, context));
+        if (grain is IManagementGrain && services.GetService<SharedManagement>() is { } management)
+            return management.IsOwnCall ? [] : [.. registered, management];
+        var filters = IncomingCall.FiltersOf(grain, registered);
+        return filters is not [] && (grain is StrongRelay || OwnCalls.Includes(context.Request))
+            ? Array.FindAll(filters, OwnCalls.AreSeenBy)
+            : filters;
+    }
 }
 
 /// <summary>The same for <c>OnActivateAsync</c>, which has the request context of the first call before any filter has run.</summary>

@@ -41,10 +41,10 @@ internal readonly record struct ArrivedCall(
         };
     }
 
-    public CallFacts ReadFacts() => new(Context.TargetId, Caller)
+    public CallFacts ReadFacts(StrongActivations activations) => new(Context.TargetId, Caller)
     {
         Method = Request.GetMethodName(),
-        WorkBegan = Caller == Caller.Nobody ? null : WorkAge.Of(Request),
+        WorkBegan = Caller == Caller.Nobody ? null : WorkAge.Of(Request) ?? WorkAge.OfUnaged(CallSource.Of(Context), activations),
         IsOfProtocol = TransactionCalls.IsOfProtocol(Request),
         IsToParticipant = Request.GetTarget() is ITransactionParticipant,
         AlwaysInterleaves = AlwaysInterleaves,

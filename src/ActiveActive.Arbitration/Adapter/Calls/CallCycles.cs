@@ -71,7 +71,7 @@ internal sealed partial class CallCycles
     public static void Forget() => RequestContext.Remove(LinksKey);
 
     /// <summary>Waits until it is known whether a call back has to interleave with the turn that it comes from.</summary>
-    public async Task<bool> MustEnterAsync(OwnershipEngine engine, ILogger logger)
+    public async Task<bool> MustEnterAsync(ISiloContext engine, ILogger logger)
     {
         OpenLink? link = null;
         lock (_gate)
@@ -88,7 +88,7 @@ internal sealed partial class CallCycles
         return isStuck;
     }
 
-    private async Task<bool> IsStuckAsync(Task goneOn, OwnershipEngine engine)
+    private async Task<bool> IsStuckAsync(Task goneOn, ISiloContext engine)
     {
         const ConfigureAwaitOptions InTurn = ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext;
         bool wasWriting;

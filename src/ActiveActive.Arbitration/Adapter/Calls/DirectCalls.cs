@@ -17,7 +17,7 @@ namespace ActiveActive.Arbitration;
 /// calls this way: it may be its site's last, which has nowhere to place a relay.
 /// </summary>
 internal sealed class DirectCalls(
-    StrongStateRuntime runtime, SiteLinkCalls link, IGrainContextAccessor caller,
+    IOwnership engine, GracefulStop stop, SiteLinkCalls link, IGrainContextAccessor caller,
     GrainPropertiesResolver types, OneWayCalls oneWay, CallCrossings crossings)
 {
     private readonly ConcurrentDictionary<GrainType, bool> _areStrong = new();
@@ -36,7 +36,7 @@ internal sealed class DirectCalls(
     /// <returns>Null if it was not applied and should take the usual path.</returns>
     public async ValueTask<Response?> TryCallAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
     {
-        return ((options & InvokeMethodOptions.OneWay) == 0 || runtime.Stop.HasLeft) && IsStrong(grain.GrainId.Type)
+        return ((options & InvokeMethodOptions.OneWay) == 0 || stop.HasLeft) && IsStrong(grain.GrainId.Type)
             ? await TryCallOwnerAsync(grain, request, options).ConfigureAwait(false)
             : null;
     }
@@ -44,11 +44,11 @@ internal sealed class DirectCalls(
     /// <summary>The same for any call to a grain that is known to be shared.</summary>
     public async ValueTask<Response?> TryCallOwnerAsync(GrainReference grain, IInvokable request, InvokeMethodOptions options)
     {
-        var (isOneWay, hasLeft) = ((options & InvokeMethodOptions.OneWay) != 0, runtime.Stop.HasLeft);
-        var group = runtime.GroupOf(grain.GrainId);
+        var (isOneWay, hasLeft) = ((options & InvokeMethodOptions.OneWay) != 0, stop.HasLeft);
+        var group = engine.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
-            || runtime.Engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
-            || owner.Site == runtime.Engine.Site) return null;
+            || engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
+            || owner.Site == engine.Site) return null;
 
         crossings.Count(caller.GrainContext?.GrainId, grain.GrainId, hasCrossed: true);
         var source = CallSource.Of(grain.GrainId, caller);
@@ -61,7 +61,7 @@ internal sealed class DirectCalls(
         }
         catch (NotOwnerException redirect) when (redirect.Group == group && !hasLeft)
         {
-            runtime.Engine.Locator.Learn(redirect);
+            engine.Locator.Learn(redirect);
             return null;
         }
 

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.CodeGeneration;
@@ -133,23 +132,31 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
             || TransactionCalls.IsOfAnyProtocol(request) ? null : sender;
     }
 
-    /// <remarks>What it puts into the request context ends with it.</remarks>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    /// <remarks>What it puts into the request context ends with it. Not pooled: most proxies need a task, and this is that task.</remarks>
     private async ValueTask<T?> SendAsync<T>(Sender sender, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         HiddenContext.Show(sender.Activation?.StartingContext);
         var joined = TransactionCalls.Joins(request) ? sender.Attempt : null;
-        if (sender.Activation is { } activation) WorkAge.Note(activation.Group.WorkBegan);
+        var isAged = NoteAge(sender);
         if (sender.Attempt is { } attempt && joined is null) OwnLocks.Note(attempt);
         // An abort undoes a call that is part of the transaction.
         var effects = joined is null ? sender.Effects : null;
         var isRead = (options & InvokeMethodOptions.ReadOnly) != 0;
         if (!isRead) effects?.BeginStep();
         using var link = sender.Turn?.Link(request);
-        sender.Activation?.OnCalling(1);
+        sender.Activation?.OnCalling(1, !isAged);
         try
         {
-            return await calls.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+            if (calls is not RedirectedCalls toHolder || toHolder.TryBegin(reference, request, options) is not { } first)
+                return await calls.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+            try
+            {
+                return await toHolder.Orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
+            }
+            catch (ActiveActiveException refusal) when (toHolder.Concerns(reference, request, refusal))
+            {
+                return await toHolder.FollowAsync<T>(reference, request, options, first, refusal).ConfigureAwait(false);
+            }
         }
         catch (Exception thrown)
         {
@@ -167,8 +174,22 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         }
         finally
         {
-            sender.Activation?.OnCalling(-1);
+            sender.Activation?.OnCalling(-1, !isAged);
         }
+    }
+
+    /// <returns>Whether the call has an age of its sender's.</returns>
+    private bool NoteAge(Sender sender)
+    {
+        if (sender.Activation?.Group is { NeedsAges: true } group)
+        {
+            WorkAge.Note(group.WorkBegan);
+            return true;
+        }
+
+        // Code that has left its grain's turns calls as the silo's client.
+        if (sender.Effects is { IsOfGrain: true, HasEnded: false } && activations.RunningContext is null) WorkAge.NoteGrain();
+        return false;
     }
 
     /// <summary>Whose work a call is.</summary>

@@ -68,14 +68,14 @@ internal sealed class ObserverIds(ISiteIdentity identity, IServiceProvider servi
     {
         var id = sent.GrainId;
         if (id.Type == Tagged) return Untag(id) is var (site, plain) && site == identity.Site ? With(sent, plain) : sent;
-        return id.IsClient() || (sent is IGrainObserver && !services.GetRequiredService<StrongStateRuntime>().IsStrong(id))
+        return id.IsClient() || (sent is IGrainObserver && !services.GetRequiredService<StrongGrains>().IsStrong(id))
             ? With(sent, Tag(from, id)) : sent;
     }
 
     /// <summary>Another silo of this version drops the tag again when it deserializes the call.</summary>
     private bool MayRunOnOlderSilo(GrainId target) =>
-        HasOlderSilos && services.GetRequiredService<StrongStateRuntime>() is var runtime
-        && runtime.Engine.FindHeld(runtime.GroupOf(target)) is null;
+        HasOlderSilos && services.GetRequiredService<IOwnership>() is var engine
+        && engine.FindHeld(engine.GroupOf(target)) is null;
 
     private GrainReference With(GrainReference reference, GrainId id)
     {

@@ -10,7 +10,8 @@ namespace ActiveActive.Arbitration;
 /// nobody else would send them again. Thread-safe.
 /// </summary>
 internal sealed partial class OneWayCalls(
-    StrongStateRuntime runtime, SiteLinkCalls link, Serializer<ForwardedCall> calls, IServiceProvider services, ILogger<OneWayCalls> logger)
+    IOwnership engine, GracefulStop stop, SiteLinkCalls link, Serializer<ForwardedCall> calls, IServiceProvider services,
+    ILogger<OneWayCalls> logger)
 {
     private const int AtOnce = 256;
 
@@ -19,8 +20,6 @@ internal sealed partial class OneWayCalls(
     private long _lost;
 
     public int Count => Volatile.Read(ref _count);
-
-    private OwnershipEngine Engine => runtime.Engine;
 
     /// <summary>The application's outgoing filters have run at the caller. Resolved late, as all that makes references is.</summary>
     private IGrainReferenceRuntime Orleans => field ??= services.GetRequiredKeyedService<IGrainReferenceRuntime>(NotedCalls.Unfiltered);
@@ -37,8 +36,8 @@ internal sealed partial class OneWayCalls(
         try
         {
             // Orleans clears a request once it is answered, and these bytes also say how much memory it takes.
-            var (group, call) = (runtime.GroupOf(grain), new Kept(grain, link.Encode(source, target, request)) { Resent = resent });
-            Engine.Waiting.Add(call.Payload.Length, "an owner");
+            var (group, call) = (engine.GroupOf(grain), new Kept(grain, link.Encode(source, target, request)) { Resent = resent });
+            engine.Waiting.Add(call.Payload.Length, "an owner");
             Interlocked.Increment(ref _count);
             lock (_lines)
             {
@@ -62,7 +61,7 @@ internal sealed partial class OneWayCalls(
     public bool IsOver(GrainId grain, Exception? failure)
     {
         if (failure is null) return true;
-        if (failure is NotOwnerException redirect) Engine.Locator.Learn(redirect);
+        if (failure is NotOwnerException redirect) engine.Locator.Learn(redirect);
         if (CallEffects.InvitesRetry(failure)) return false;
         OnLost(grain, failure);
         return true;
@@ -70,11 +69,11 @@ internal sealed partial class OneWayCalls(
 
     private async Task SendAllAsync(GroupId group, LinkedList<Kept> line)
     {
-        while (!runtime.Stop.IsOver && Next(group, line) is [var first, ..] some)
+        while (!stop.IsOver && Next(group, line) is [var first, ..] some)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds((1 << Math.Min(2 * first.Value.Resent, 10)) - 1), Engine.Clock)
+            await Task.Delay(TimeSpan.FromMilliseconds((1 << Math.Min(2 * first.Value.Resent, 10)) - 1), engine.Clock)
                 .ConfigureAwait(false);
-            if (Engine.Locator.Reachable(group) is not { } site) await Engine.Locator.WatchAsync(group).ConfigureAwait(false);
+            if (engine.Locator.Reachable(group) is not { } site) await engine.Locator.WatchAsync(group).ConfigureAwait(false);
             else await Task.WhenAll(some.Select(call => SendAsync(call, site))).ConfigureAwait(false);
         }
     }
@@ -97,8 +96,8 @@ internal sealed partial class OneWayCalls(
         call.Resent++;
         try
         {
-            var answer = await Engine.Pacer.StartAsync(
-                default, () => site == Engine.Site ? SendHere(call) : link.SendOneWayAsync(site, call.Payload))
+            var answer = await engine.Pacer.StartAsync(
+                default, () => site == engine.Site ? SendHere(call) : link.SendOneWayAsync(site, call.Payload))
                 .Unwrap().ConfigureAwait(false);
             failure = answer.Exception;
         }
@@ -109,7 +108,7 @@ internal sealed partial class OneWayCalls(
 
         if (!IsOver(call.Grain, failure)) return;
         lock (_lines) place.List!.Remove(place);
-        Engine.Waiting.Remove(call.Payload.Length);
+        engine.Waiting.Remove(call.Payload.Length);
         Interlocked.Decrement(ref _count);
     }
 
@@ -131,7 +130,7 @@ internal sealed partial class OneWayCalls(
 
     private void OnLost(GrainId grain, Exception error)
     {
-        Engine.Metrics.Dropped(StrongMetrics.OneWayCall, 1);
+        engine.Metrics.Dropped(StrongMetrics.OneWayCall, 1);
 
         // They come in bursts, and the metric has them all.
         if (Interlocked.Increment(ref _lost) is var count && (count <= 100 || count % 1_000 == 0))

@@ -22,19 +22,34 @@ internal sealed class RedirectedCalls(
     // Resolved late: they depend on the services that make references.
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
+
+    private GracefulStop Stop => field ??= services.GetRequiredService<GracefulStop>();
 
     private DirectCalls Direct => field ??= services.GetRequiredService<DirectCalls>();
+
+    /// <summary>For a call that <see cref="TryBegin"/> has let go.</summary>
+    public IGrainReferenceRuntime Orleans => orleans;
 
     /// <summary>How long to wait before following a redirect: the first needs no wait, and a handover takes tens of milliseconds.</summary>
     /// <param name="followed">How many were followed before.</param>
     public static TimeSpan PauseAfter(int followed) =>
         followed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(100, 2 << Math.Min(followed, 6)));
 
+    /// <summary>Begins a call for a sender that awaits it anyway, and then follows its redirects.</summary>
+    /// <returns>Null if it cannot simply be given to <see cref="Orleans"/> now.</returns>
+    public Attempt? TryBegin(GrainReference reference, IInvokable request, InvokeMethodOptions options)
+    {
+        if (Engine.StalledPeers.HasStalls || DirectCalls.MayTake(request) || Stop.HasLeft || !Engine.Pacer.TryStart()) return null;
+        var attempt = Begin(OriginOf(reference), request, options);
+        CallCycles.Send(reference.GrainId);
+        return attempt;
+    }
+
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        if (Runtime.Engine.Pacer.TryStart() || TransactionCalls.HoldsLocks(request))
+        if (Engine.Pacer.TryStart() || TransactionCalls.HoldsLocks(request))
             return CallAsync<T>(OriginOf(reference), reference, request, options);
         var sender = StrongGroups.IsNotForwarded(reference.GrainId) ? default : Contexts.GrainContext?.GrainId ?? default;
         return new(CallInTurnAsync<T>(sender, reference, request, options));
@@ -54,29 +69,32 @@ internal sealed class RedirectedCalls(
     /// <summary>It leaves outside its sender's turns, which may go on for long: in Orleans a call does not wait for them.</summary>
     private Task<T?> CallInTurnAsync<T>(GrainId sender, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        var (engine, limit) = (Runtime.Engine, LimitOf(request));
-        var (began, origin) = (engine.Now, OriginOf(reference));
-        return engine.Pacer.StartAsync(sender, () => (options & InvokeMethodOptions.OneWay) != 0 || engine.Now - began < limit
+        var limit = LimitOf(request);
+        var (began, origin) = (Engine.Now, OriginOf(reference));
+        return Engine.Pacer.StartAsync(sender, () => (options & InvokeMethodOptions.OneWay) != 0 || Engine.Now - began < limit
             ? CallAsync<T>(origin, reference, request, options).AsTask()
             : throw WaitingWork.Refusal(
-                $"silo {engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();
+                $"silo {Engine.Silo} was too busy to begin the call within {limit} (Silo:ResponseTimeout).")).Unwrap();
     }
 
     private Origin OriginOf(GrainReference reference) =>
         new(CallSource.Of(reference.GrainId, Contexts), Contexts.GrainContext?.GrainId.IsClient() == false);
 
-    /// <remarks>Not pooled: most proxies need a task, and this way the state machine is that task.</remarks>
+    private Attempt Begin(Origin origin, IInvokable request, InvokeMethodOptions options)
+    {
+        if (Engine.Format.HasEarlierRelease && origin.IsGrain && (options & InvokeMethodOptions.OneWay) == 0) WorkAge.NoteGrain();
+        return new(origin.Source, Arguments(request));
+    }
+
     private async ValueTask<T?> CallAsync<T>(Origin origin, GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
-        if ((options & InvokeMethodOptions.OneWay) == 0 && !WorkAge.IsNoted && origin.IsGrain) WorkAge.NoteGrain();
-        var arguments = Arguments(request);
-        var source = origin.Source;
-        if (Runtime.Engine.StalledPeers.HasStalls && (options & InvokeMethodOptions.OneWay) == 0)
-            await Runtime.Engine.StalledPeers.WhenResolved(Runtime.GroupOf(reference.GrainId))
-                .WaitAsync(LimitOf(request), Runtime.Engine.Clock, request.GetCancellationToken());
+        var (attempt, source) = (Begin(origin, request, options), origin.Source);
+        if (Engine.StalledPeers.HasStalls && (options & InvokeMethodOptions.OneWay) == 0)
+            await Engine.StalledPeers.WhenResolved(Engine.GroupOf(reference.GrainId))
+                .WaitAsync(LimitOf(request), Engine.Clock, request.GetCancellationToken());
         try
         {
-            if (DirectCalls.MayTake(request) || Runtime.Stop.HasLeft)
+            if (DirectCalls.MayTake(request) || Stop.HasLeft)
             {
                 CallSource.Restore(reference.GrainId, source, Contexts);
                 if (await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer) return (T?)answer.Result;
@@ -88,17 +106,18 @@ internal sealed class RedirectedCalls(
         }
         catch (ActiveActiveException refusal) when (Concerns(reference, request, refusal))
         {
-            CallSource.State(reference.GrainId, source);
-            return await FollowAsync<T>(reference, request, options, arguments, refusal).ConfigureAwait(false);
+            return await FollowAsync<T>(reference, request, options, attempt, refusal).ConfigureAwait(false);
         }
     }
 
-    private async Task<T?> FollowAsync<T>(
-        GrainReference reference, IInvokable request, InvokeMethodOptions options, object?[]? arguments, ActiveActiveException refusal)
+    public async Task<T?> FollowAsync<T>(
+        GrainReference reference, IInvokable request, InvokeMethodOptions options, Attempt first, ActiveActiveException refusal)
     {
-        using var passing = Runtime.Stop.Pass();
-        var (engine, stays, limit) = (Runtime.Engine, StrongGroups.IsNotForwarded(reference.GrainId), LimitOf(request));
-        var (until, hasRunTwice) = (engine.Now + limit, false);
+        var (source, arguments) = first;
+        CallSource.State(reference.GrainId, source);
+        using var passing = Stop.Pass();
+        var (stays, limit) = (StrongGroups.IsNotForwarded(reference.GrainId), LimitOf(request));
+        var (until, hasRunTwice) = (Engine.Now + limit, false);
         CallCycles.GiveUp(reference.GrainId);
         for (var followed = 0; ; followed++)
         {
@@ -111,10 +130,10 @@ internal sealed class RedirectedCalls(
                     redirect = redirect.BeforeCall();
                 }
 
-                var isHere = redirect.OwnerSite == Runtime.Site;
+                var isHere = redirect.OwnerSite == Engine.Site;
                 if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
                 hasRunTwice |= !redirect.IsBeforeCall;
-                if (engine.Now >= until)
+                if (Engine.Now >= until)
                     throw new OwnerUnreachableException($"group {redirect.Group} was still changing owners after {limit}.", redirect);
             }
             else if (!await WaitForOwnerAsync(reference.GrainId, until - (limit / 10), request.GetCancellationToken())
@@ -123,12 +142,12 @@ internal sealed class RedirectedCalls(
                 throw refusal.Awaiting(default);
             }
 
-            await Task.Delay(PauseAfter(followed), engine.Clock, CancellationToken.None).ConfigureAwait(false);
-            if (!engine.Pacer.TryStart()) await engine.Pacer.StartAsync(Pacer.Redirected, static () => true).ConfigureAwait(false);
+            await Task.Delay(PauseAfter(followed), Engine.Clock, CancellationToken.None).ConfigureAwait(false);
+            if (!Engine.Pacer.TryStart()) await Engine.Pacer.StartAsync(Pacer.Redirected, static () => true).ConfigureAwait(false);
             if (CallEffects.Current is { HasEnded: true }) WorkAge.NoteOutlived();
             try
             {
-                return Runtime.Stop.HasLeft && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer
+                return Stop.HasLeft && await Direct.TryCallAsync(reference, request, options).ConfigureAwait(false) is { } answer
                     ? (T?)answer.Result
                     : await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
             }
@@ -142,29 +161,29 @@ internal sealed class RedirectedCalls(
     /// <returns>Whether one can be reached in time. That ends early enough for the caller's own caller to hear the refusal.</returns>
     private async Task<bool> WaitForOwnerAsync(GrainId grain, MonotonicTime until, CancellationToken cancellationToken)
     {
-        var (engine, group) = (Runtime.Engine, Runtime.GroupOf(grain));
-        while (engine.Now < until && !Runtime.Stop.IsOver)
+        var group = Engine.GroupOf(grain);
+        while (Engine.Now < until && !Stop.IsOver)
         {
-            if (engine.Locator.Reachable(group) is not null) return true;
-            if (Runtime.Stop.HasLeft) break;
-            await engine.Locator.WatchAsync(group).WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (Engine.Locator.Reachable(group) is not null) return true;
+            if (Stop.HasLeft) break;
+            await Engine.Locator.WatchAsync(group).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
         return false;
     }
 
-    private TimeSpan LimitOf(IInvokable request) => request.GetDefaultResponseTimeout() ?? Runtime.Engine.Waiting.Patience;
+    private TimeSpan LimitOf(IInvokable request) => request.GetDefaultResponseTimeout() ?? Engine.Waiting.Patience;
 
     /// <summary>Records the owner; returns whether the call can be sent again. Any other refusal comes from a nested call.</summary>
-    private bool Concerns(GrainReference called, IInvokable request, ActiveActiveException refusal)
+    public bool Concerns(GrainReference called, IInvokable request, ActiveActiveException refusal)
     {
         // A call of another site waits there.
         if (refusal is not NotOwnerException owner)
             return refusal.Awaited == called.GrainId && !StrongGroups.IsNotForwarded(called.GrainId)
                 && !TransactionCalls.HoldsLocks(request);
 
-        Runtime.Engine.Locator.Learn(owner);
-        return owner.Group == Runtime.GroupOf(called.GrainId);
+        Engine.Locator.Learn(owner);
+        return owner.Group == Engine.GroupOf(called.GrainId);
     }
 
     private static object?[]? Arguments(IInvokable request)
@@ -180,6 +199,9 @@ internal sealed class RedirectedCalls(
     {
         for (var i = 0; i < arguments?.Length; i++) request.SetArgument(i, arguments[i]!);
     }
+
+    /// <summary>What it takes to send a call again.</summary>
+    public readonly record struct Attempt(GrainId? Source, object?[]? Arguments);
 
     /// <summary>What is known of a call only in its sender's turn.</summary>
     private readonly record struct Origin(GrainId? Source, bool IsGrain);

@@ -30,7 +30,9 @@ internal sealed class SharedManagement(
     /// <summary>Whether the current call answers another site, whose filters have passed it.</summary>
     public bool IsOwnCall => HiddenContext.Get(OwnCallKey) is Guid mark && mark == _ownCall;
 
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
+
+    private StrongGrains Strong => field ??= services.GetRequiredService<StrongGrains>();
 
     private SharedGrains Grains => field ??= services.GetRequiredService<SharedGrains>();
 
@@ -39,7 +41,7 @@ internal sealed class SharedManagement(
 
     /// <summary>A site that is lost owns nothing, and so has no shared grains.</summary>
     private IEnumerable<SiteId> OtherOwners =>
-        Enumerable.Range(0, Runtime.Groups).Select(group => OtherOwnerOf(new(group))).OfType<SiteId>().Distinct();
+        Enumerable.Range(0, Engine.Groups).Select(group => OtherOwnerOf(new(group))).OfType<SiteId>().Distinct();
 
     /// <summary>The last filter of the management grain, so that the application's may refuse a call, and see its whole result.</summary>
     public Task Invoke(IIncomingGrainCallContext context) =>
@@ -73,13 +75,13 @@ internal sealed class SharedManagement(
         var sites = request.Verb switch
         {
             ManagementVerb.Collect or ManagementVerb.Describe => OtherOwners,
-            ManagementVerb.List => Runtime.IsStrong(new(request.Type, default)) ? OtherOwners : [],
-            _ => Runtime.IsStrong(request.Grain) && OtherOwnerOf(Runtime.GroupOf(request.Grain)) is { } owner ? [owner] : [],
+            ManagementVerb.List => Strong.IsStrong(new(request.Type, default)) ? OtherOwners : [],
+            _ => Strong.IsStrong(request.Grain) && OtherOwnerOf(Engine.GroupOf(request.Grain)) is { } owner ? [owner] : [],
         };
         var asking = Task.WhenAll(sites.Select(site => AskAllAsync(site, request)));
         await Task.WhenAll(call.Invoke(), asking);
         var others = (await asking).SelectMany(parts => parts).ToArray();
-        if (others is [] && request.Verb == ManagementVerb.Locate && Runtime.IsStrong(request.Grain))
+        if (others is [] && request.Verb == ManagementVerb.Locate && Strong.IsStrong(request.Grain))
             call.Result = (await AnswerAsync(request, CancellationToken.None)).Address;
         if (others is [] || request.Verb is ManagementVerb.Collect or ManagementVerb.Deactivate) return;
         call.Result = call.Result switch
@@ -108,7 +110,7 @@ internal sealed class SharedManagement(
         {
             var peer = services.GetRequiredService<ISiteLink>().GetPeer(site);
             // The caller has to hear which site it was before its own timeout.
-            var limit = Runtime.Engine.Waiting.Patience * 0.8;
+            var limit = Engine.Waiting.Patience * 0.8;
             var answer = await services.GetRequiredService<LinkQueue>().CallAsync(peer, Name, requests.SerializeToArray(request), limit);
             return answers.Deserialize(answer)!;
         }
@@ -151,17 +153,17 @@ internal sealed class SharedManagement(
 
         bool Fits(int count) => count <= MostListed || request.Parts > 1;
 
-        bool IsListed(GrainId grain) => Runtime.IsStrong(grain) && RunsHere(grain)
+        bool IsListed(GrainId grain) => Strong.IsStrong(grain) && RunsHere(grain)
             && (request.Parts <= 1 || grain.GetUniformHashCode() % request.Parts == request.Part);
     }
 
     private GrainReference ReferenceTo(GrainId grain) => (GrainReference)services.GetRequiredService<IGrainFactory>().GetGrain(grain);
 
     /// <summary>Whether an activation in this site is the grain itself.</summary>
-    private bool RunsHere(GrainId grain) => !Runtime.IsStrong(grain) || OtherOwnerOf(Runtime.GroupOf(grain)) is null;
+    private bool RunsHere(GrainId grain) => !Strong.IsStrong(grain) || OtherOwnerOf(Engine.GroupOf(grain)) is null;
 
     private SiteId? OtherOwnerOf(GroupId group) =>
-        Runtime.Engine.Locator.Locate(group).Holder?.Site is { } site && site != Runtime.Site ? site : null;
+        Engine.Locator.Locate(group).Holder?.Site is { } site && site != Engine.Site ? site : null;
 }
 
 /// <summary>A call of <see cref="IManagementGrain"/> that another site passes on.</summary>

@@ -27,7 +27,11 @@ internal sealed partial class StrongCallHandler(
 
     private readonly ConcurrentDictionary<GrainType, bool> _mismatched = new();
 
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
+
+    private GracefulStop Stop => field ??= services.GetRequiredService<GracefulStop>();
+
+    private StrongGrains Strong => field ??= services.GetRequiredService<StrongGrains>();
 
     private VersionedReferences References => field ??= services.GetRequiredService<VersionedReferences>();
 
@@ -58,7 +62,7 @@ internal sealed partial class StrongCallHandler(
             if (services.GetRequiredService<SiteLinkCalls>().FindAddressee(request) is not { } unread) throw;
             return Classes.RunsHere(unread)
                 ? Encode(Response.FromException(new InvalidRequestException(
-                    "payload", $"site {Runtime.Site} cannot read the call to {unread}. If its method or a type is new, raise the "
+                    "payload", $"site {Engine.Site} cannot read the call to {unread}. If its method or a type is new, raise the "
                     + $"[Version] of {unread.Interface}, or deploy it there first. {error.Message}")))
                 : await PassOnAsync(request, unread, invokable: null, cancellationToken);
         }
@@ -78,7 +82,7 @@ internal sealed partial class StrongCallHandler(
         var sender = call.Kind == CallTarget.Unstated ? FilteredCalls.Around(Unfiltered, services) : Unfiltered;
         if (FindMismatch(call, request.From) is { } refusal) return Encode(StrongRefusals.ResponseTo(invokable, refusal));
 
-        using var passing = Runtime.Stop.Pass();
+        using var passing = Stop.Pass();
         var patience = invokable.IsCancellable && !isOneWay ? cancellationToken : CancellationToken.None;
         return Encode(await AnswerAsync(sender, target, invokable).WaitAsync(patience));
     }
@@ -87,7 +91,7 @@ internal sealed partial class StrongCallHandler(
     private async Task<byte[]> PassOnAsync(
         SiteLinkRequest request, Addressee call, IInvokable? invokable, CancellationToken cancellationToken)
     {
-        using var passing = Runtime.Stop.Pass();
+        using var passing = Stop.Pass();
 
         // One that was passed on has no sender's name, and goes no further.
         if (request.FromName is not "" && Array.FindAll(Classes.InSite, silo => Classes.Runs(silo, call)) is [_, ..] able)
@@ -96,8 +100,8 @@ internal sealed partial class StrongCallHandler(
                 .CallAsync(request.From, request.Payload.ToArray(), request.CancelledByCaller).WaitAsync(cancellationToken);
         var missing = services.GetRequiredService<MissingClasses>();
         await missing.AskAsync(call);
-        var refusal = Runtime.Engine.Locator.Redirect(Runtime.GroupOf(call.Grain)) is NotOwnerException owner
-            && owner.OwnerSite != Runtime.Site
+        var refusal = Engine.Locator.Redirect(Engine.GroupOf(call.Grain)) is NotOwnerException owner
+            && owner.OwnerSite != Engine.Site
             ? owner.BeforeCall()
             : missing.Refusal(call);
         return Encode(invokable is null ? Response.FromException(refusal) : StrongRefusals.ResponseTo(invokable, refusal));
@@ -109,7 +113,7 @@ internal sealed partial class StrongCallHandler(
         if (call.Kind != CallTarget.SingleInstance || !Types.TryGetGrainProperties(call.Target.Type, out var type) || type.HasStrongState())
             return null;
         var reason = $"the Sharing settings differ: grain type '{call.Target.Type}' has one activation across the sites in site {from}, "
-            + $"but is site-local in site {Runtime.Site}. Give all silos the same Sharing settings and grain classes.";
+            + $"but is site-local in site {Engine.Site}. Give all silos the same Sharing settings and grain classes.";
         // The caller of a one-way method hears nothing.
         if (_mismatched.TryAdd(call.Target.Type, true)) LogMismatch(services.GetRequiredService<ILogger<StrongCallHandler>>(), reason);
         return new(reason);
@@ -137,16 +141,18 @@ internal sealed partial class StrongCallHandler(
             var options = invokable is RequestBase made ? made.Options : InvokeMethodOptions.None;
             if ((options & InvokeMethodOptions.OneWay) != 0)
             {
-                if (!Runtime.IsStrong(target.GrainId)) return await NotifyAsync(sender, target, invokable, options);
+                if (!Strong.IsStrong(target.GrainId)) return await NotifyAsync(sender, target, invokable, options);
                 // Otherwise the sender keeps it: this silo may be stopping.
-                var (locator, group) = (Runtime.Engine.Locator, Runtime.GroupOf(target.GrainId));
-                if (locator.Reachable(group) != Runtime.Site)
+                var (locator, group) = (Engine.Locator, Engine.GroupOf(target.GrainId));
+                if (locator.Reachable(group) != Engine.Site)
                     return Response.FromException(
                         locator.Redirect(group) is var why && why is NotOwnerException to ? to.BeforeCall() : why);
             }
 
             // A stopping silo could not activate the relay that would say so.
-            if (Runtime.FindLeft(target.GrainId) is { } left) return StrongRefusals.ResponseTo(invokable, left);
+            if (Stop.HasBegun && Strong.IsStrong(target.GrainId)
+                && Engine.Locator.Redirect(Engine.GroupOf(target.GrainId)) is NotOwnerException owner && owner.OwnerSite != Engine.Site)
+                return StrongRefusals.ResponseTo(invokable, owner.BeforeCall());
             if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
                 return await JoinAsync(sender, target, invokable, options, attempt);
             return Response.FromResult(await sender.InvokeMethodAsync<object>(target, invokable, options));
@@ -173,7 +179,7 @@ internal sealed partial class StrongCallHandler(
 
         Task<Response> Send(bool isHere)
         {
-            if (!isHere) throw new SiteUnavailableException($"the client of {target.GrainId} is not connected to site {Runtime.Site}.");
+            if (!isHere) throw new SiteUnavailableException($"the client of {target.GrainId} is not connected to site {Engine.Site}.");
             sender.InvokeMethod(target, invokable, options);
             return Task.FromResult(Response.Completed);
         }

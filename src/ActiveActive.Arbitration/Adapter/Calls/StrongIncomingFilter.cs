@@ -11,41 +11,36 @@ namespace ActiveActive.Arbitration;
 /// Before a call to a grain with strong state: carries out what <see cref="GroupAdmission"/> rules, until the call has run or left.
 /// </summary>
 internal sealed class StrongIncomingFilter(
-    StrongStateRuntime runtime, StrongActivations activations, StrongRedirects redirects, ILogger<CallCycles> cycleLog,
-    CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
+    IOwnership engine, GracefulStop stop, GroupHandOvers handOvers, StrongActivations activations, StrongRedirects redirects,
+    ILogger<CallCycles> cycleLog, CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
 {
+    /// <summary>Whether a call needs no decision, as most do not.</summary>
+    /// <param name="context">The call.</param>
+    /// <param name="open">The activation that it then has to be counted at; null if its grain has no strong state.</param>
+    public bool IsOpen(IIncomingGrainCallContext context, out StrongActivation? open)
+    {
+        open = activations.Of(context.TargetContext);
+        if (open is null) return true;
+        open.HasStarted = true;
+        return open.Cycles is null && IsOpen(open) && !ArrivedCall.IsMarked
+            && context.Request is IRequest request && request.GetTarget() is not ISiteExtension;
+    }
+
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context)
     {
         if (activations.Of(context.TargetContext) is not { } activation) return context.Invoke();
         activation.HasStarted = true;
         if (context.Request is not IRequest request) return TickAsync(context, activation);
-        if (request.GetTarget() is ISiteExtension) return context.Invoke();
-        // Most calls need no decision, and the state machines below would cost more than many of them do.
-        var isOpen = activation is { Group.ServesAll: true, IsInDoubt: false, IsReady: true };
-        if (!isOpen || activation.Cycles is not null || ArrivedCall.IsMarked)
-            return IsCancellation(request) ? context.Invoke() : AdmitAsync(context, activation, request, isOpen);
-        crossings.Count(CallSource.Of(context), context.TargetId, hasCrossed: false);
-        return CountAsync(context, activation, request.GetMethodName());
+        if (request.GetTarget() is ISiteExtension || IsCancellation(request)) return context.Invoke();
+        return AdmitAsync(context, activation, request);
     }
+
+    private static bool IsOpen(StrongActivation activation) => activation is { Group.ServesAll: true, IsInDoubt: false, IsReady: true };
 
     /// <summary>A client cancels a call by its message's id, which only this activation knows. Orleans' interface is internal.</summary>
     private static bool IsCancellation(IInvokable request) =>
         request.GetTarget() is IGrainContext && request.GetInterfaceType() == SiloInternals.CallCancellation;
-
-    /// <summary>From before the call's first line, since it may be slow without awaiting anything.</summary>
-    private static async Task CountAsync(IIncomingGrainCallContext context, StrongActivation activation, string method)
-    {
-        var running = activation.BeginCall(method);
-        try
-        {
-            await context.Invoke();
-        }
-        finally
-        {
-            activation.EndCall(running);
-        }
-    }
 
     /// <summary>A timer's tick waits for the lease. A refusal would stop the timer: Orleans rearms it only after a tick has run.</summary>
     private static async Task TickAsync(IIncomingGrainCallContext context, StrongActivation activation)
@@ -60,12 +55,12 @@ internal sealed class StrongIncomingFilter(
         request is TransactionRequestBase { IsTransactionRequired: true } or TransactionRequestBase { TransactionInfo: not null }
         || request.GetTarget() is ITransactionParticipant;
 
-    private async Task AdmitAsync(IIncomingGrainCallContext context, StrongActivation activation, IRequest request, bool isOpen)
+    private async Task AdmitAsync(IIncomingGrainCallContext context, StrongActivation activation, IRequest request)
     {
         var call = ArrivedCall.Receive(context, request);
         if (activation.IsRelay && farReads is not null && await farReads.TryAnswerAsync(context, request, activation.Group.Id)) return;
 
-        var ruling = isOpen && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
+        var ruling = IsOpen(activation) && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside or RulingKind.Forward)
             crossings.Count(call.Sender, context.TargetId, hasCrossed: ruling == RulingKind.Forward);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside)
@@ -75,9 +70,9 @@ internal sealed class StrongIncomingFilter(
     /// <returns>The last ruling. Unless that serves the call, it has been dealt with.</returns>
     private async ValueTask<RulingKind> FollowRulingsAsync(ArrivedCall call, StrongActivation activation)
     {
-        using var passing = runtime.Stop.Pass();
-        var (engine, group) = (runtime.Engine, activation.Group);
-        var (facts, began) = (call.ReadFacts() with { IsBehindOthers = redirects.IsBehindOthers(call, group.Id) }, engine.Now);
+        using var passing = stop.Pass();
+        var group = activation.Group;
+        var (facts, began) = (FactsOf(call, group), engine.Now);
         var refusal = FailedActivations.RefusalOf(activation) ?? (activation.IsRelay ? await redirects.SummonAsync(call) : null);
         while (refusal is null or NotOwnerException)
         {
@@ -111,6 +106,16 @@ internal sealed class StrongIncomingFilter(
         return RulingKind.Refuse;
     }
 
+    private CallFacts FactsOf(in ArrivedCall call, GroupActivations group)
+    {
+        var facts = call.ReadFacts(activations);
+        return facts with
+        {
+            IsBehindOthers = redirects.IsBehindOthers(call, group.Id),
+            MayBeEarlier = facts.WorkBegan is not null && group.IsLeaving && handOvers.WaitForUnagedCalls,
+        };
+    }
+
     /// <summary>Waits until the grain's states and turns allow a call that was let in.</summary>
     /// <returns>Why it cannot begin after all; null if it can.</returns>
     private async ValueTask<ActiveActiveException?> PrepareAsync(ArrivedCall call, StrongActivation activation)
@@ -119,8 +124,8 @@ internal sealed class StrongIncomingFilter(
         {
             if (!activation.IsReady) await activation.ReadyAsync();
             if (call is { IsCalledBack: true, AlwaysInterleaves: false } && activation.Cycles is { } cycles
-                && !await cycles.MustEnterAsync(runtime.Engine, cycleLog))
-                return runtime.Engine.Locator.Redirect(activation.Group.Id);
+                && !await cycles.MustEnterAsync(engine, cycleLog))
+                return engine.Locator.Redirect(activation.Group.Id);
 
             var isInDoubt = activation.IsInDoubt && !IsOfTransaction(call.Request);
             if (isInDoubt) await activation.WhenCertainAsync();
@@ -136,6 +141,16 @@ internal sealed class StrongIncomingFilter(
     private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, string method, bool isAwaited)
     {
         using var turn = activation.Cycles is { } cycles ? new CallCycles.Turn(cycles) : null;
-        await (isAwaited ? CountAsync(context, activation, method) : context.Invoke());
+
+        // From before the call's first line, since it may be slow without awaiting anything.
+        var running = isAwaited ? activation.BeginCall(method) : null;
+        try
+        {
+            await context.Invoke();
+        }
+        finally
+        {
+            if (running is not null) activation.EndCall(running);
+        }
     }
 }

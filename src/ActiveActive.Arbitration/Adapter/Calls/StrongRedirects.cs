@@ -5,18 +5,16 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Carries out the rulings on a call that does not run where it has arrived.</summary>
 internal sealed class StrongRedirects(
-    StrongStateRuntime runtime, IEnumerable<IStrongCallForwarder> forwarders, OneWayCalls oneWay, SharedGrains grains,
+    IOwnership engine, StrongGrains strong, IEnumerable<IStrongCallForwarder> forwarders, OneWayCalls oneWay, SharedGrains grains,
     MissingClasses missing)
 {
-    private OwnershipEngine Engine => runtime.Engine;
-
     /// <inheritdoc cref="CallFacts.IsBehindOthers"/>
     public bool IsBehindOthers(in ArrivedCall call, GroupId group) => call.Caller == Caller.Nobody && oneWay.Keeps(group);
 
     public static void CarryOut(ActivationFate fate, StrongActivation activation, in ArrivedCall call)
     {
         if (fate == ActivationFate.Stays) return;
-        if (fate == ActivationFate.Withdraws) SiloInternals.InvalidateAddress(call.Context);
+        if (fate == ActivationFate.Withdraws) SiloInternals.InvalidateAddress(IncomingCall.Within(call.Context));
         if (activation.Relay is { } relay) relay.Meet(fate);
         else activation.Context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state has changed"));
     }
@@ -72,9 +70,9 @@ internal sealed class StrongRedirects(
             RulingKind.Redirect => RedirectTo(group, location).BeforeCall(),
             RulingKind.NameOwner => RedirectTo(group, location),
             _ when location.Whereabouts == GroupWhereabouts.Elsewhere => new OwnerUnreachableException(
-                $"site {location.Holder!.Site} owns group {group} and cannot be reached from site {Engine.Site}. If it is down, "
+                $"site {location.Holder!.Site} owns group {group} and cannot be reached from site {engine.Site}. If it is down, "
                 + "this site takes over. Try again, or call in that site."),
-            _ => Engine.Locator.Refusal(group, location),
+            _ => engine.Locator.Refusal(group, location),
         });
     }
 
@@ -82,10 +80,10 @@ internal sealed class StrongRedirects(
     public void Refuse(in ArrivedCall call, ActiveActiveException refusal)
     {
         var (context, told) = (call.Context, refusal.ForCallers());
-        if (refusal is not NotOwnerException) Engine.Metrics.Refused(1);
+        if (refusal is not NotOwnerException) engine.Metrics.Refused(1);
         if (call.Caller == Caller.Nobody && CallEffects.InvitesRetry(refusal)) Keep(call);
         else if (call.Request is not TransactionRequestBase { TransactionInfo: { } attempt })
-            throw Addressee.Of(context) is var target && missing.IsMisplaced(target) ? told : runtime.BeforeCall(context.TargetId, told);
+            throw Addressee.Of(context) is var target && missing.IsMisplaced(target) ? told : strong.BeforeCall(context.TargetId, told);
         else context.Response = StrongRefusals.ResponseTo(
             call.Request, refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, told));
     }

@@ -46,7 +46,7 @@ internal sealed class StrongReferenceProvider(IServiceProvider services) : IGrai
     private static bool IsPlacedOnHolder(GrainType type, GrainPropertiesResolver resolver, out InvokeMethodOptions options)
     {
         options = InvokeMethodOptions.None;
-        if (type == StrongStateRuntime.GroupGrain) return true;
+        if (type == GroupLocator.GroupGrain) return true;
         if (!resolver.TryGetGrainProperties(type, out var found)) return !type.IsClient();
         if (found.Properties.TryGetValue(WellKnownGrainTypeProperties.Unordered, out var unordered)
             && bool.TryParse(unordered, out var isUnordered) && isUnordered) options = InvokeMethodOptions.Unordered;

@@ -16,7 +16,8 @@ internal sealed record Addressee(
 {
     public static Addressee Of(GrainReference grain) => new(grain.GrainId, grain.InterfaceType, grain.InterfaceVersion);
 
-    public static Addressee Of(IIncomingGrainCallContext call) => new(call.TargetId, call.InterfaceType, SiloInternals.VersionOf(call));
+    public static Addressee Of(IIncomingGrainCallContext call) =>
+        new(call.TargetId, call.InterfaceType, SiloInternals.VersionOf(IncomingCall.Within(call)));
 
     public override string ToString() => $"grain class '{Grain.Type}'{(Version > 0 ? $" for version {Version} of {Interface}" : "")}";
 }

@@ -11,7 +11,7 @@ namespace ActiveActive.Arbitration;
 /// to hand the group to where it is. Until then the call waits, and is at last refused by name. Thread-safe.
 /// </summary>
 internal sealed partial class MissingClasses(
-    StrongStateRuntime runtime, IOwnershipSteps ownership, DeployedClasses classes, IServiceProvider services,
+    IOwnership engine, GroupHandOvers handOvers, DeployedClasses classes, IServiceProvider services,
     ILogger<MissingClasses> logger)
 {
     /// <summary>Two silos may each lack what the other has. A group that has gone to the other stays for so long once it is back.</summary>
@@ -43,18 +43,18 @@ internal sealed partial class MissingClasses(
     {
         if (HolderOf(call) is not { } holder) return;
         Task asked;
-        var key = (runtime.GroupOf(call.Grain), IsDelivery(call));
+        var key = (engine.GroupOf(call.Grain), IsDelivery(call));
         lock (_asked)
             asked = _asked.GetValueOrDefault(key) is { IsCompleted: false } running ? running : _asked[key] = SendAsync(holder, call);
-        if (!IsDelivery(call)) await asked.WaitAsync(Patience, ownership.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!IsDelivery(call)) await asked.WaitAsync(Patience, engine.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Known not applied. Callers in silos send the call again until its time is up.</summary>
     public ActiveActiveException Refusal(Addressee call)
     {
         var refusal = new OwnerUnreachableException(
-            $"{(classes.RunsInSite(call) ? $"silo {HolderOf(call)}" : $"site {runtime.Site}")} does not have {call}, and group "
-            + $"{runtime.GroupOf(call.Grain)} has not moved to where it is. Deploy it on every silo of every site.");
+            $"{(classes.RunsInSite(call) ? $"silo {HolderOf(call)}" : $"site {engine.Site}")} does not have {call}, and group "
+            + $"{engine.GroupOf(call.Grain)} has not moved to where it is. Deploy it on every silo of every site.");
         return IsDelivery(call) ? refusal : refusal.Awaiting(call.Grain);
     }
 
@@ -62,29 +62,26 @@ internal sealed partial class MissingClasses(
     /// <returns>The next holder; null if the group has stayed.</returns>
     public async Task<NotOwnerException?> MoveAsync(Addressee call)
     {
-        var group = runtime.GroupOf(call.Grain);
-        if (ownership.Now - _movedAt.GetValueOrDefault(group, MonotonicTime.Never) < Rest || !IsMisplaced(call)) return null;
+        var group = engine.GroupOf(call.Grain);
+        if (engine.Now - _movedAt.GetValueOrDefault(group, MonotonicTime.Never) < Rest || !IsMisplaced(call)) return null;
         await services.GetRequiredService<PeerClasses>().RefreshAsync().ConfigureAwait(false);
         Destination[] choices = classes.RunsInSite(call) || IsDelivery(call)
-            ? [Among(runtime.Site, classes.InSite)]
+            ? [Among(engine.Site, classes.InSite)]
             : [.. classes.Elsewhere.OrderBy(site => site.Key).Select(site => Among(site.Key, site.Value))];
-        if (!await runtime.HandOvers.TryMoveAsync(group, choices).ConfigureAwait(false)) return null;
-        _movedAt[group] = ownership.Now;
+        if (!await handOvers.TryMoveAsync(group, choices).ConfigureAwait(false)) return null;
+        _movedAt[group] = engine.Now;
         LogMoved(logger, group, call);
-        return runtime.Engine.Locator.Redirect(group) as NotOwnerException;
+        return engine.Locator.Redirect(group) as NotOwnerException;
 
         Destination Among(SiteId site, DeployedSilo[] silos) =>
             new(site, silos.Where(silo => classes.Runs(silo, call)).Select(silo => silo.Name).ToHashSet().Contains);
     }
 
-    private bool MayBeGuest(Addressee call)
-    {
-        if (classes.Find(call.Grain.Type)?.IsPlaced() != true) return false;
-        lock (ownership.Gate) return ownership.Machine.SiteHasSubleases(ownership.Now);
-    }
+    private bool MayBeGuest(Addressee call) =>
+        classes.Find(call.Grain.Type)?.IsPlaced() == true && engine.Read(static silo => silo.Machine.SiteHasSubleases(silo.Now));
 
     private string? HolderOf(Addressee call) =>
-        runtime.Engine.Locator.Locate(runtime.GroupOf(call.Grain)).Holder is { } holder && holder.Site == runtime.Site ? holder.Silo : null;
+        engine.Locator.Locate(engine.GroupOf(call.Grain)).Holder is { } holder && holder.Site == engine.Site ? holder.Silo : null;
 
     private async Task SendAsync(string holder, Addressee call)
     {
@@ -92,7 +89,7 @@ internal sealed partial class MissingClasses(
         {
             if (await services.GetRequiredService<SiloServices<IDeploymentService>>().At(holder).MoveAsync(call).ConfigureAwait(false)
                 is { } next)
-                runtime.Engine.Locator.Learn(next);
+                engine.Locator.Learn(next);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {

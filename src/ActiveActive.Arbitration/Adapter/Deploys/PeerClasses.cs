@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Asks another site for its <see cref="DeployedClasses"/> whenever the arbiter shows that its silos have changed.</summary>
 internal sealed partial class PeerClasses(
-    IOwnershipSteps ownership, DeployedClasses classes, Serializer<DeployedSilo[]> serializer, ILogger<PeerClasses> logger,
+    IOwnership ownership, DeployedClasses classes, Serializer<DeployedSilo[]> serializer, ILogger<PeerClasses> logger,
     ISiteLink? link = null)
 {
     /// <summary>Name on the site link.</summary>
@@ -31,9 +31,8 @@ internal sealed partial class PeerClasses(
     /// <summary>Completes at once, unless a site that can be reached has silos whose classes are not known. Never throws.</summary>
     public Task RefreshAsync()
     {
-        ILookup<SiteId, SeenSession> live;
-        lock (ownership.Gate)
-            live = ownership.Machine.OtherSilos(ownership.Now).Where(silo => silo.Record.HasSubleases).ToLookup(silo => silo.Site);
+        var live = ownership.Read(static own =>
+            own.Machine.OtherSilos(own.Now).Where(silo => silo.Record.HasSubleases).ToLookup(silo => silo.Site));
         var due = link?.Peers.Where(peer => peer.Status.IsConnected && live.Contains(peer.Site)
             && _known.GetValueOrDefault(peer.Site)?.SetEquals(live[peer.Site].Select(silo => silo.Record.Nonce)) != true) ?? [];
         lock (_gate)

@@ -36,7 +36,7 @@ internal sealed partial class PausedGrains(IServiceProvider services, ILogger<Pa
     }
 
     // Resolved late: the runtime depends on this class.
-    private OwnershipEngine Engine => field ??= services.GetRequiredService<StrongStateRuntime>().Engine;
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
     /// <inheritdoc/>
     public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)

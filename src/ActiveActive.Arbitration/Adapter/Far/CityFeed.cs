@@ -23,7 +23,7 @@ internal sealed class CityFeed(FarSiteOptions options, IServiceProvider services
     public FeedSource Source => field ??= new(Engine, options);
 
     /// <summary>Resolved late: the site link is built with its handlers, and the engine needs the link.</summary>
-    private OwnershipEngine Engine => field ??= services.GetRequiredService<StrongStateRuntime>().Engine;
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
     /// <inheritdoc/>
     public Task<FeedAnswer> AskAsync(FeedRequest request)

@@ -53,7 +53,7 @@ internal sealed partial class FarSiteGrain(IServiceProvider services, ILogger<Fa
     {
         try
         {
-            foreach (var cell in cells) services.GetRequiredService<StrongStateRuntime>().RequireIn(group, cell);
+            foreach (var cell in cells) services.GetRequiredService<StrongGrains>().RequireIn(group, cell);
             return _reading is { } term && Far.IsFollowing ? await term.ReadAsync(group, cells, bound) : null;
         }
         catch (Exception error) when (error is ActiveActiveException or FormatException)

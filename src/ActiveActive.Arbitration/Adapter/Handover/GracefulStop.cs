@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 /// <see cref="UnfinishedWork"/>. Thread-safe.
 /// </summary>
 internal sealed partial class GracefulStop(
-    OwnershipEngine engine, GroupHandOvers handOvers, HolderLink holders, IServiceProvider services, ILogger logger)
+    IOwnership engine, GroupHandOvers handOvers, HolderLink holders, IServiceProvider services, ILogger logger)
 {
     /// <summary>A call that Orleans is passing from a grain to its relay is counted nowhere, so one quiet look proves nothing.</summary>
     private const int QuietLooks = 10;
@@ -31,7 +31,7 @@ internal sealed partial class GracefulStop(
     /// <summary>Whether it sends nothing any more.</summary>
     public bool IsOver => _isOver;
 
-    private bool HasFarSite => engine.Options.FarSite is var far && !far.IsNone && engine.IsFar(far);
+    private bool HasFarSite => engine.Options.FarSite is var far && !far.IsNone && engine.Reports.IsFar(far);
 
     private OneWayCalls OneWay => field ??= services.GetRequiredService<OneWayCalls>();
 
@@ -71,10 +71,7 @@ internal sealed partial class GracefulStop(
         if (!HasOtherSilos()) await engine.Locator.RefreshAsync().ConfigureAwait(false);
         return HasOtherSilos();
 
-        bool HasOtherSilos()
-        {
-            lock (engine.Gate) return engine.Machine.HasOtherSilos(engine.Now);
-        }
+        bool HasOtherSilos() => engine.Read(static silo => silo.Machine.HasOtherSilos(silo.Now));
     }
 
     /// <summary>Nobody sees how a worker gets on with its queue. But it holds up no caller either: the groups are still served.</summary>
@@ -97,12 +94,13 @@ internal sealed partial class GracefulStop(
         var unsaved = await handOvers.DeactivateAllAsync(patience, share, BeforeHandOverAsync, cancellationToken).ConfigureAwait(false);
         Unfinished?.Add("grains that did not deactivate in time to save", unsaved);
 
-        await FeedFarSiteAsync(() => FarLag(engine.Held.Values), patience, cancellationToken).ConfigureAwait(false);
-        HeldGroup[] last;
-        lock (engine.Gate) last = [.. engine.Held.Values];
+        await FeedFarSiteAsync(() => engine.Read(silo => FarLag(silo.Held.Values)), patience, cancellationToken)
+            .ConfigureAwait(false);
+        var last = engine.Read(static silo => silo.Held.Values.ToArray());
         engine.Leave();
         var limit = share < engine.Options.HandOverTimeout ? share : engine.Options.HandOverTimeout;
-        if (!await WaitAsync(() => engine.HasEnded ? 0 : 1, limit, cancellationToken).ConfigureAwait(false))
+        if (!await WaitAsync(() => engine.Read(static silo => silo.Machine.HasEnded ? 0 : 1), limit, cancellationToken)
+            .ConfigureAwait(false))
             LogNotHandedOver(logger, limit);
         _hasLeft = true;
 
@@ -114,8 +112,7 @@ internal sealed partial class GracefulStop(
         // What the grains that go on as guests write later is for the next holder to ship.
         Task BeforeHandOverAsync(HeldGroup held)
         {
-            (HeldGroup, long) saved;
-            lock (engine.Gate) saved = (held, held.Holder.Committed);
+            var saved = (held, held.Tail.End);
             _moved.Enqueue(saved);
             return FeedFarSiteAsync(() => FarLag([saved]), patience, cancellationToken);
         }
@@ -182,10 +179,8 @@ internal sealed partial class GracefulStop(
 
     private long FarLag(IEnumerable<HeldGroup> holds) => FarLag(holds.Select(held => (held, held.Holder.Committed)));
 
-    private long FarLag(IEnumerable<(HeldGroup Held, long Committed)> holds)
-    {
-        lock (engine.Gate) return holds.Sum(one => Math.Max(0, one.Committed - one.Held.Far.Kept));
-    }
+    private long FarLag(IEnumerable<(HeldGroup Held, long Committed)> holds) =>
+        engine.Read(_ => holds.Sum(one => Math.Max(0, one.Committed - one.Held.Far.Kept)));
 
     /// <summary>Waits while a count reaches new lows.</summary>
     /// <returns>Whether it has reached 0.</returns>

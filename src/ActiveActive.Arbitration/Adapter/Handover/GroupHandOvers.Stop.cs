@@ -23,10 +23,10 @@ internal sealed partial class GroupHandOvers
     public async Task<int> DeactivateAllAsync(
         TimeSpan patience, TimeSpan share, Func<HeldGroup, Task> beforeHandOver, CancellationToken cancellationToken)
     {
-        engine.Step(now =>
+        engine.Step(silo =>
         {
             foreach (var group in placed) group.Admission.IsStopping = true;
-            engine.Machine.AnnounceStop(now);
+            silo.Machine.AnnounceStop(silo.Now);
         });
 
         // Not disposed of: grains that are still deactivating have its token.
@@ -47,14 +47,12 @@ internal sealed partial class GroupHandOvers
         return rest.Unsaved.Count + stop.Unsaved;
     }
 
-    private HeldGroup[] FindMovable(Evacuation stop)
-    {
-        lock (engine.Gate) return [.. engine.Held.Values.Where(held => !stop.HasTried(held) && FindSuccessor(held.Group) is not null)];
-    }
+    private HeldGroup[] FindMovable(Evacuation stop) =>
+        engine.Read(silo => silo.Held.Values.Where(held => !stop.HasTried(held) && FindSuccessor(held.Group) is not null).ToArray());
 
     /// <summary>In this site if possible.</summary>
     private Destination? FindSuccessor(GroupId group) => engine.Options.Sites.Prepend(engine.Site)
-        .Select(site => new Destination(site, silo => !engine.Machine.IsStopping(site, silo)))
+        .Select(site => new Destination(site, name => !engine.Read(silo => silo.Machine.IsStopping(site, name))))
         .FirstOrDefault(to => TargetOf(group, to) is not null);
 
     private async Task EvacuateAsync(HeldGroup held, Evacuation stop, CancellationToken cancellationToken)
@@ -88,8 +86,8 @@ internal sealed partial class GroupHandOvers
         _isEndingAll = true;
         await Task.WhenAll(_turns.Select(turn => turn.WaitAsync(cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var recalled = groups.Select(group => group.Id).Where(id => !KeepsGuests(id, new(engine.Site)));
-        var grains = new Deactivations(engine, [.. groups, .. placed], admissions =>
-            new(admissions, engine.Clock.GetUtcNow().UtcTicks, engine.Now, stop.Patience) { Recalled = RostersOf(recalled) })
+        var grains = new Deactivations(engine, [.. groups, .. placed], (admissions, silo) =>
+            new(admissions, engine.Clock.GetUtcNow().UtcTicks, silo.Now, stop.Patience) { Recalled = RostersOf(recalled, silo) })
         {
             Late = stop.Late,
             Yields = departure => departure.IsHeldUp && !cancellationToken.IsCancellationRequested && FindMovable(stop) is not [],

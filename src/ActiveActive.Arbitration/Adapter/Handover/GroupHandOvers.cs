@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 /// write: running calls and transactions end, and <c>OnDeactivateAsync</c> runs. Calls wait for the new owner. Thread-safe.
 /// </summary>
 internal sealed partial class GroupHandOvers(
-    OwnershipEngine engine, IReadOnlyList<GroupActivations> groups, IReadOnlyList<GroupActivations> placed, Lulls lulls, ILogger logger)
+    IOwnership engine, IReadOnlyList<GroupActivations> groups, IReadOnlyList<GroupActivations> placed, Lulls lulls, ILogger logger)
 {
     /// <summary>The group's callers wait meanwhile, for a move that need not happen now.</summary>
     private static readonly TimeSpan OptionalPatience = TimeSpan.FromSeconds(5);
@@ -37,6 +37,9 @@ internal sealed partial class GroupHandOvers(
     /// <summary>Whether it holds a group for which it knows no successor in this site.</summary>
     public bool WouldRecallGuests => groups.Any(group => engine.FindHeld(group.Id) is not null && !KeepsGuests(group.Id, new(engine.Site)));
 
+    /// <inheritdoc cref="GroupActivations.WaitsForUnagedCalls"/>
+    public bool WaitForUnagedCalls => groups.Concat(placed).Any(group => group.WaitsForUnagedCalls);
+
     /// <summary>Hands a group over, and completes once the hold has ended that way.</summary>
     /// <exception cref="ConflictException">The group stays.</exception>
     /// <exception cref="OutcomeUnknownException">It is not served here any more, and may not have arrived.</exception>
@@ -58,7 +61,7 @@ internal sealed partial class GroupHandOvers(
     {
         if (TargetOf(group, new(engine.Site)) is not { } target || suits(target.Silo))
             await TryMoveAsync(group, [new(engine.Site)]).ConfigureAwait(false);
-        else engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
+        else engine.Step(silo => silo.Machine.PutOffRebalancing(group, silo.Now));
     }
 
     /// <summary>Gives a group to the first of these that can take it, unless that would cut work off. Never throws.</summary>
@@ -74,7 +77,7 @@ internal sealed partial class GroupHandOvers(
             await ((Task)lull.Outcome).WaitAsync(Lull.SlowAfter / 2, engine.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Groups are chosen one at a time, and the next need not wait for this one.
-        if (lull is not { Outcome.IsCompleted: true }) engine.Step(now => engine.Machine.PutOffRebalancing(group, now));
+        if (lull is not { Outcome.IsCompleted: true }) engine.Step(silo => silo.Machine.PutOffRebalancing(group, silo.Now));
         if (lull is null || await lull.Outcome.ConfigureAwait(false) is not { } obstacle)
             return await TryMoveAsync(held, move).ConfigureAwait(false);
 
@@ -95,25 +98,18 @@ internal sealed partial class GroupHandOvers(
     public Task RestartAsync(GroupId group) => TryMoveNowAsync(
         group, new(new(engine.Site) { IsThisSilo = true, EndsAllGrains = true }, Misread, engine.Options.DeactivationTimeout));
 
-    /// <summary>Under the engine's lock: begins to deactivate this silo's grains of a group that their holder has recalled.</summary>
+    /// <summary>Between steps: begins to deactivate this silo's grains of a group that their holder has recalled.</summary>
     public void OnFollowed(GroupSublease sublease)
     {
         if (sublease.Machine.Recall?.RecalledSince is { } since && !_isEndingAll && _turns[sublease.Id.Value].Wait(0))
             ThreadPool.UnsafeQueueUserWorkItem(recall => AnswerRecallAsync(recall.Id, recall.since).Ignore(), (sublease.Id, since), false);
     }
 
-    private SiloIncarnation? TargetOf(GroupId group, Destination to)
-    {
-        lock (engine.Gate) return to.IsThisSilo ? engine.Machine.Self : engine.Machine.TargetOf(group, to.Site, engine.Now, to.Among);
-    }
+    private SiloIncarnation? TargetOf(GroupId group, Destination to) =>
+        engine.Read(silo => to.IsThisSilo ? silo.Machine.Self : silo.Machine.TargetOf(group, to.Site, silo.Now, to.Among));
 
-    private bool KeepsGuests(GroupId group, Destination to)
-    {
-        if (to.EndsAllGrains) return false;
-        lock (engine.Gate)
-            return to.IsThisSilo
-                || (to.Site == engine.Site && engine.Machine.SiteHasSubleases(engine.Now) && TargetOf(group, to) is not null);
-    }
+    private bool KeepsGuests(GroupId group, Destination to) => !to.EndsAllGrains && (to.IsThisSilo
+        || (to.Site == engine.Site && engine.Read(silo => silo.Machine.SiteHasSubleases(silo.Now) && TargetOf(group, to) is not null)));
 
     private int ShareOfOne() => 16 + (Deactivations.AtOnce / _underWay);
 
@@ -126,9 +122,8 @@ internal sealed partial class GroupHandOvers(
         return planned with { OptionalPatience = waitsLonger ? longer : OptionalPatience };
     }
 
-    /// <summary>Under the engine's lock.</summary>
-    private Roster[] RostersOf(IEnumerable<GroupId> recalled) =>
-        [.. recalled.Where(engine.Held.ContainsKey).Select(engine.Machine.RosterOf).OfType<Roster>()];
+    private static Roster[] RostersOf(IEnumerable<GroupId> recalled, SiloView silo) =>
+        [.. recalled.Where(silo.Held.ContainsKey).Select(silo.Machine.RosterOf).OfType<Roster>()];
 
     private LullSearch FindLull(HeldGroup held, Move move, CancellationToken cancellationToken = default) => lulls.Find(
         new(held.Group, move.LullPatience, move.IsOptional), !KeepsGuests(held.Group, move.To), held.OwnershipLost, cancellationToken);
@@ -137,8 +132,8 @@ internal sealed partial class GroupHandOvers(
     private async Task AnswerRecallAsync(GroupId group, long since)
     {
         var grains = new Deactivations(
-            engine, [placed[group.Value]], admissions =>
-                new(admissions, since, engine.Now, engine.Options.DeactivationTimeout) { IsOfGuest = true })
+            engine, [placed[group.Value]], (admissions, silo) =>
+                new(admissions, since, silo.Now, engine.Options.DeactivationTimeout) { IsOfGuest = true })
         {
             Yields = _ => _isEndingAll,
         };
@@ -177,7 +172,7 @@ internal sealed partial class GroupHandOvers(
 
     private void PutOff(GroupId group, string reason)
     {
-        engine.Step(now => engine.Machine.PutOffRebalancing(group, now, _failures[group.Value]));
+        engine.Step(silo => silo.Machine.PutOffRebalancing(group, silo.Now, _failures[group.Value]));
         LogNotRebalanced(logger, group, reason);
     }
 
@@ -209,7 +204,7 @@ internal sealed partial class GroupHandOvers(
             Report(grains, move.Patience);
             if (move.Stop is { } stop) await stop.OnDeactivatedAsync(held, grains).ConfigureAwait(false);
             var hasBegun = false;
-            engine.Step(now => hasBegun = !held.IsClosed && engine.Machine.HandOver(held.Group, TargetOf(held.Group, to), now));
+            engine.Step(silo => hasBegun = !held.IsClosed && silo.Machine.HandOver(held.Group, TargetOf(held.Group, to), silo.Now));
             if (!hasBegun) throw Impossible(held.Group, to.Site);
             LogHandOver(logger, held.Group, to.Site);
             await WhenClosedAsync(held, to.Site).ConfigureAwait(false);
@@ -230,13 +225,13 @@ internal sealed partial class GroupHandOvers(
     {
         var (residents, others) = (groups[group.Value], placed[group.Value]);
         var recalls = !KeepsGuests(group, move.To);
-        return new(engine, recalls || move.Stop is not null ? [residents, others] : [residents], admissions =>
-            new(admissions, engine.Clock.GetUtcNow().UtcTicks, engine.Now, move.Patience)
+        return new(engine, recalls || move.Stop is not null ? [residents, others] : [residents], (admissions, silo) =>
+            new(admissions, engine.Clock.GetUtcNow().UtcTicks, silo.Now, move.Patience)
             {
                 IsOptional = move.IsOptional,
                 Limit = move.Stop?.Limit,
                 MayStay = recalls || move.Stop is null ? null : others.Admission,
-                Recalled = RostersOf(recalls ? [group] : []),
+                Recalled = RostersOf(recalls ? [group] : [], silo),
             })
         {
             OnHeldUp = move.Stop is { } stop ? () => stop.MakeRoom(group) : null,
@@ -251,7 +246,7 @@ internal sealed partial class GroupHandOvers(
         LogNotDeactivated(logger, grains.Unsaved.Count, patience, first);
     }
 
-    private ConflictException Impossible(GroupId group, SiteId to) => new(engine.IsFar(to)
+    private ConflictException Impossible(GroupId group, SiteId to) => new(engine.Reports.IsFar(to)
         ? $"site {to} is a far site, which owns strong state only after 'operator far promote'."
         : engine.IsArbiterAway ? $"group {group} cannot move while the arbiter is away: bring that back first."
         : $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo "

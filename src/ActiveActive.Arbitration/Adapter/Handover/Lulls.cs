@@ -4,7 +4,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Finds a group's <see cref="Lull"/>, in its holder and in the guests whose grains have to leave too. Thread-safe.</summary>
 internal sealed class Lulls(
-    OwnershipEngine engine, IReadOnlyList<GroupActivations> residents, IReadOnlyList<GroupActivations> placed,
+    IOwnership engine, IReadOnlyList<GroupActivations> residents, IReadOnlyList<GroupActivations> placed,
     Lazy<SiloServices<IGuestService>> silos)
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
@@ -26,8 +26,7 @@ internal sealed class Lulls(
     private async Task<Obstacle?> FindAsync(LullRequest request, bool recalls, CancellationToken ended)
     {
         var number = request.Group.Value;
-        string[] guests;
-        lock (engine.Gate) guests = recalls ? [.. engine.Machine.RosterOf(request.Group)?.BusyGuests ?? []] : [];
+        var guests = recalls ? engine.Read(silo => silo.Machine.RosterOf(request.Group)?.BusyGuests.ToArray()) ?? [] : [];
         var own = FindAmongAsync(recalls ? [residents[number], placed[number]] : [residents[number]], request, ended);
         var obstacles = await Task.WhenAll(guests.Select(guest => AskAsync(guest, request, ended)).Prepend(own)).ConfigureAwait(false);
         return obstacles.OfType<Obstacle>().MinBy(obstacle => obstacle.IsPoll);
@@ -47,8 +46,7 @@ internal sealed class Lulls(
     {
         var lull = new Lull(engine.Now, request.Patience) { IsOptional = request.IsOptional };
         var found = new TaskCompletionSource<Obstacle?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (engine.Gate)
-            foreach (var group in groups) group.Admission.Lull = lull;
+        engine.Change(_ => Array.ForEach(groups, group => group.Admission.Lull = lull));
         WatchAsync(groups, lull, found, ended).Ignore();
         return found.Task;
     }
@@ -62,23 +60,22 @@ internal sealed class Lulls(
             await Task.Delay(LookEvery * (1 + (grains / 500)), engine.Clock, CancellationToken.None).ConfigureAwait(false);
         }
 
-        lock (engine.Gate)
+        engine.Change(_ =>
+        {
             foreach (var group in groups.Where(group => group.Admission.Lull == lull)) group.Admission.Lull = null;
+        });
         var age = engine.Now - lull.Slowest?.Since;
         found.TrySetResult(lull.Slowest is { } call && age >= ObstacleAfter
             ? new($"grain {call.Grain} has been in {call.Method} for {(long)age.Value.TotalSeconds} s", lull.IsPolled)
             : null);
     }
 
-    private (LullStep Step, int Grains) Look(GroupActivations[] groups, Lull lull)
+    private (LullStep Step, int Grains) Look(GroupActivations[] groups, Lull lull) => engine.Change(silo =>
     {
-        lock (engine.Gate)
-        {
-            // A departure or another move has taken over.
-            if (groups[0].Admission.Lull != lull) return (LullStep.TimeIsUp, 0);
-            return (lull.Look(engine.Now, groups.SelectMany(group => group.RunningCalls)), groups.Sum(group => group.Active.Count));
-        }
-    }
+        // A departure or another move has taken over.
+        if (groups[0].Admission.Lull != lull) return (LullStep.TimeIsUp, 0);
+        return (lull.Look(silo.Now, groups.SelectMany(group => group.RunningCalls)), groups.Sum(group => group.Active.Count));
+    });
 }
 
 /// <summary>One move's search for a lull.</summary>

@@ -18,7 +18,7 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
     public const string Name = "strong.owners";
 
     // Resolved late: the runtime needs the site link, which is built with its handlers.
-    private OwnershipEngine Engine => field ??= services.GetRequiredService<StrongStateRuntime>().Engine;
+    private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
     private TimeSpan Interval => Engine.Options.Timings.RenewEvery;
 
@@ -51,15 +51,11 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
         return ValueTask.CompletedTask;
     }
 
-    private OwnerNews[] Known()
-    {
-        lock (Engine.Gate) return [.. Engine.Machine.Groups.Select(Engine.Machine.NewsOf)];
-    }
+    private OwnerNews[] Known() => Engine.Read(static own => own.Machine.Groups.Select(own.Machine.NewsOf).ToArray());
 
     private Task AskAllAsync(CancellationToken stop)
     {
-        SeenSession[] others;
-        lock (Engine.Gate) others = Engine.Machine.IsInFailsafe ? [.. Engine.Machine.OtherSilos(Engine.Now)] : [];
+        var others = Engine.Read(static own => own.Machine.IsInFailsafe ? own.Machine.OtherSilos(own.Now).ToArray() : []);
         var question = new GossipMessage(Known().ToDictionary(known => known.Group.Value, known => known.Record.Epoch.Value), []);
         return Task.WhenAll(others.DistinctBy(silo => silo.Site == Engine.Site ? silo.Key : silo.Site.Value)
             .Select(silo => LearnAsync(silo, question, stop)));
@@ -72,10 +68,10 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
             var answer = await AskAsync(silo, question).WaitAsync(2 * Interval, Engine.Clock, stop).ConfigureAwait(false);
             OwnerNews[] news = [.. answer.Records.Keys.Select(answer.NewsOf)];
             if (news.Length == 0) return;
-            Engine.Step(now =>
+            Engine.Step(own =>
             {
-                Engine.Machine.OnGossip(news, now);
-                Engine.Locator.TellArrivals(now);
+                own.Machine.OnGossip(news, own.Now);
+                Engine.Locator.TellArrivals(own);
             });
         }
         catch (Exception error) when (error is not OutOfMemoryException)

@@ -8,8 +8,12 @@ namespace ActiveActive.Arbitration;
 /// When the work that a call belongs to began: a call of a strong grain, a transaction or a reminder's tick. A leaving group serves the
 /// work that began before its departure, and makes later work wait.
 /// </summary>
-/// <remarks>So a group waits only for groups whose departure began before its own, or for a busy grain. Wall
-/// clocks are compared here, but no safety rests on it: a wrong one makes a handover take its whole time limit.</remarks>
+/// <remarks>
+/// <para>So a group waits only for groups whose departure began before its own, or for a busy grain. Wall clocks are compared here, but no
+/// safety rests on it: a wrong one makes a handover take its whole time limit.</para>
+/// <para>Carrying an age costs a short call a third, so a grain's calls have one only while its group is about to leave. For those that it
+/// made before, see <see cref="Protocol.Ownership.CallFacts.MayBeEarlier"/>.</para>
+/// </remarks>
 internal static class WorkAge
 {
     private const string Key = "aa.strong.began";
@@ -21,19 +25,20 @@ internal static class WorkAge
         if (RequestContext.Get(Key) is not long known || began < known) RequestContext.Set(Key, began);
     }
 
-    /// <summary>Says that a grain waits for the calls that follow, which their sender does not show after a redirect.</summary>
+    /// <summary>Says that a grain waits for the calls that follow, where their source does not.</summary>
     public static void NoteGrain() => Note(long.MaxValue);
-
-    /// <summary>Whether a grain, a transaction or a tick is known to wait for the running call.</summary>
-    public static bool IsNoted => RequestContext.Get(Key) is long;
 
     public static void Forget() => RequestContext.Remove(Key);
 
     /// <summary>Says that whatever made the calls that follow has ended without them.</summary>
     public static void NoteOutlived()
     {
-        if (IsNoted) RequestContext.Set(Key, long.MaxValue);
+        if (RequestContext.Get(Key) is long) RequestContext.Set(Key, long.MaxValue);
     }
+
+    /// <summary>What stands for the age of a call that has none: it is later work, if a grain has made it.</summary>
+    public static long? OfUnaged(GrainId? source, StrongActivations activations) =>
+        source is not { } sender || sender.IsClient() ? null : activations.Has(sender.Type) ? long.MaxValue - 1 : long.MaxValue;
 
     /// <summary>The age of the running call; null if nothing is known to wait for it.</summary>
     public static long? Of(IInvokable request) => request is TransactionRequestBase { TransactionInfo: { } attempt }

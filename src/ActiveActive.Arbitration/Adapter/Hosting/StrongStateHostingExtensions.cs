@@ -37,10 +37,8 @@ public static class StrongStateHostingExtensions
         services.TryAddSingleton<StrongMetrics>();
         services.TryAddSingleton<StrongDiagnostics>();
         services.TryAddSingleton<IStrongStateCodec, JsonStrongStateCodec>();
-        services.TryAddSingleton<StrongStateRuntime>();
-        services.TryAddSingleton<ISiteList>(provider => provider.GetRequiredService<StrongStateRuntime>().Engine.Sites);
-        services.TryAddSingleton<IGroupOwnership>(provider => provider.GetRequiredService<StrongStateRuntime>());
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StrongStateRuntime>());
+        StrongStateRuntime.AddTo(services);
+        services.AddSingleton<StrongGrains>().AddSingleton<ActivationHost>();
         services.TryAddSingleton<StrongReminders>();
         services.AddSingleton<IStrongReminders>(provider => provider.GetRequiredService<StrongReminders>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StrongReminders>());
@@ -133,7 +131,6 @@ public static class StrongStateHostingExtensions
     private static void AddPlacement(this ISiloBuilder builder)
     {
         var services = builder.AddPlacementDirector<StrongPlacement, StrongPlacementDirector>().Services;
-        services.AddSingleton<IOwnershipSteps>(provider => provider.GetRequiredService<StrongStateRuntime>().Engine);
         services.AddSingleton(typeof(SiloServices<>)).AddGrainService<GuestService>().AddGrainService<DeploymentService>();
         services.AddSingleton<DeployedClasses>().AddSingleton<PeerClasses>().AddSingleton<MissingClasses>();
         services.AddSingleton<VersionedReferences>().AddSingleton(new RegisteredExtensions(services));
@@ -154,7 +151,7 @@ public static class StrongStateHostingExtensions
         var services = builder.Services.AddSingleton<StrongActivations>().AddSingleton<IConfigureGrainTypeComponents, ActivationBoundary>();
         services.AddSingleton<StartGate>();
         NotedCalls.MakeReferences(services.AddKeyedSingleton(NotedCalls.Unfiltered, (silo, _) => OrleansRegistrations.CallsWith(silo)));
-        ApplicationBoundary.Arrange(builder.AddIncomingGrainCallFilter<ApplicationBoundary>().Services);
+        IncomingCalls.PutFirst(services);
         return builder;
     }
 

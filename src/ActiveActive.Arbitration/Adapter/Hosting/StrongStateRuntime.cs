@@ -3,6 +3,7 @@ using System.Globalization;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans;
@@ -17,7 +18,6 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
-    public static readonly GrainType GroupGrain = GrainType.Create(StrongGroups.GrainType);
     private readonly IArbiter _arbiter;
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
@@ -102,6 +102,28 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     /// <inheritdoc/>
     public int Groups => Engine.Options.Groups;
 
+    /// <summary>Registers it, and its parts for those that need one.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        services.TryAddSingleton<StrongStateRuntime>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(silo => silo.GetRequiredService<StrongStateRuntime>());
+        Add<IGroupOwnership>(runtime => runtime);
+        Add<ISiloContext>(runtime => runtime.Engine);
+        Add<IOwnership>(runtime => runtime.Engine);
+        Add<IStateHost>(runtime => runtime.Engine);
+        Add<ISiteList>(runtime => runtime.Engine.Sites);
+        Add<ActiveGroups>(runtime => new(runtime.Activations, runtime.Placed));
+        Add(runtime => runtime.Holders);
+        Add(runtime => runtime.Guests);
+        Add(runtime => runtime.Lulls);
+        Add(runtime => runtime.HandOvers);
+        Add(runtime => runtime.Stop);
+        Add(runtime => runtime.Migrations);
+
+        void Add<T>(Func<StrongStateRuntime, T> part) where T : class =>
+            services.TryAddSingleton(silo => part(silo.GetRequiredService<StrongStateRuntime>()));
+    }
+
     /// <inheritdoc/>
     public OwnershipSnapshot Snapshot() => Engine.Reports.Snapshot();
 
@@ -109,36 +131,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     public GroupOwnership? Find(GroupId group) => Engine.Reports.Find(group);
 
     /// <inheritdoc/>
-    public GroupId GroupOf(GrainId grain) =>
-        grain.Type == GroupGrain && grain.TryGetIntegerKey(out var number, out _) && number >= 0 && number < Groups
-        ? new((int)number) : Engine.GroupOf(grain);
-
-    /// <summary>For a cell that another silo has named: one that has never read the arbiter may have another affinity rule (S32).</summary>
-    public void RequireIn(GroupId group, string cell)
-    {
-        if (cell.StartsWith("aa.", StringComparison.Ordinal) || !StateRecord.TryParseCell(cell, out var grain, out _)) return;
-        if (GroupOf(grain) != group)
-            throw new InvalidRequestException(nameof(cell), $"{grain} is not in group {group}: give all silos the same Strong:Affinity.");
-    }
-
-    /// <summary>Whether a grain is known to have strong state.</summary>
-    public bool IsStrong(GrainId grain) =>
-        _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type) && type.HasStrongState();
-
-    /// <summary>The refusal of a call that has not begun, marked if its caller should wait for the next owner.</summary>
-    public ActiveActiveException BeforeCall(GrainId grain, ActiveActiveException refusal) =>
-        refusal is OwnerUnreachableException or ArbiterUnreachableException
-        && _services.GetRequiredService<GrainPropertiesResolver>().TryGetGrainProperties(grain.Type, out var type)
-        && type.Properties.ContainsKey(StrongGroups.AwaitsOwnerProperty)
-        && Engine.Locator.Locate(GroupOf(grain)).Whereabouts != GroupWhereabouts.NotCreated
-            ? refusal.Awaiting(grain)
-            : refusal;
-
-    /// <summary>A redirect to the other site, if this silo is stopping and a grain's group is there by now; else null.</summary>
-    public NotOwnerException? FindLeft(GrainId grain) =>
-        Stop.HasBegun && IsStrong(grain) && Engine.Locator.Redirect(GroupOf(grain)) is NotOwnerException owner
-        && owner.OwnerSite != Site
-            ? owner.BeforeCall() : null;
+    public GroupId GroupOf(GrainId grain) => Engine.GroupOf(grain);
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle observer)
@@ -163,11 +156,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        Engine.Dispose();
-        _stopping.Dispose();
-    }
+    public void Dispose() => _stopping.Dispose();
 
     private static T Required<T>(IServiceProvider services, string remedy) where T : class =>
         services.GetService<T>()
@@ -177,10 +166,10 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
     {
         Engine.Stepped += group.Sublease.Follow;
         group.Sublease.HoldEnded += group.OnHoldEnded;
-        group.Sublease.Followed += (sublease, now) =>
+        group.Sublease.Followed += (sublease, silo) =>
         {
-            Holders.OnFollowed(sublease, now);
-            Guests.OnFollowed(sublease, now);
+            Holders.OnFollowed(sublease, silo);
+            Guests.OnFollowed(sublease, silo);
             HandOvers.OnFollowed(sublease);
         };
     }
@@ -225,7 +214,8 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
             SuperviseAsync("the other sites' classes", () => _services.GetRequiredService<PeerClasses>().RunAsync(_stopping.Token)),
             SuperviseAsync("the gossip of owners", () => _services.GetRequiredService<OwnerGossip>().RunAsync(_stopping.Token)),
             SuperviseAsync("the check of new states", () => Engine.Cells.Presumed.RunAsync(HandOvers.RestartAsync, _stopping.Token)),
-            SuperviseAsync("the directory's entries", () => new DirectoryEntries(this, _services).KeepAllAsync(_stopping.Token)),
+            SuperviseAsync("the directory's entries",
+                () => new DirectoryEntries(new(Activations, Placed), _services).KeepAllAsync(_stopping.Token)),
             SuperviseAsync("the scrub", () => new StrongScrub(Engine, _logger).RunAsync(_stopping.Token)));
         return Task.CompletedTask;
     }
@@ -261,7 +251,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
 
     private async Task ObserveAsync()
     {
-        await foreach (var _ in _arbiter.ObserveAsync(OwnershipKeys.Groups, _stopping.Token).ConfigureAwait(false)) Engine.OnHint();
+        await foreach (var _ in _arbiter.ObserveAsync(OwnershipKeys.Groups, _stopping.Token).ConfigureAwait(false)) Engine.Locator.OnHint();
     }
 
     /// <summary>A loop ends only when the silo stops.</summary>

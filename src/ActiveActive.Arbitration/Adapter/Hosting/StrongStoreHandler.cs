@@ -32,6 +32,10 @@ internal sealed class StrongStoreHandler(IStrongStore store, FarSiteRuntime? far
                     StoreCodec.EncodeAnswers(
                         response, await AppendAsync(StoreCodec.DecodeAppends(payload), cancellationToken).ConfigureAwait(false));
                     break;
+                case StoreCallKind.Trims:
+                    var trims = StoreCodec.DecodeTrims(payload).Select(trim => ExecuteAsync(trim.Group, trim.Request, cancellationToken));
+                    StoreCodec.EncodeAnswers(response, await Task.WhenAll(trims).ConfigureAwait(false));
+                    break;
                 case StoreCallKind.ReceiveCells:
                     var (of, holder, attempt, cells) = StoreCodec.DecodeReceive(payload);
                     response.Write([await store.ReceiveCellsAsync(of, holder, attempt, cells, cancellationToken).ConfigureAwait(false)

@@ -5,25 +5,25 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Reports ownership to gateways and operators, and creates the groups of a new installation.</summary>
 [StatelessWorker(1), GrainType("aa.strong-ownership"), Reentrant]
-internal sealed class StrongOwnershipGrain(StrongStateRuntime runtime, IArbiter arbiter) : Grain, IStrongOwnershipGrain
+internal sealed class StrongOwnershipGrain(IOwnership engine, IArbiter arbiter) : Grain, IStrongOwnershipGrain
 {
     private static readonly TimeSpan CreatedWithin = TimeSpan.FromSeconds(30);
 
     /// <inheritdoc/>
-    public Task<OwnershipSnapshot> GetAsync() => Task.FromResult(runtime.Snapshot());
+    public Task<OwnershipSnapshot> GetAsync() => Task.FromResult(engine.Reports.Snapshot());
 
     /// <inheritdoc/>
     public async Task<int> CreateGroupsAsync(IReadOnlyList<SiteId> preferredSites)
     {
-        SiteId[] near = [.. runtime.Engine.Options.Sites.Where(site => site != runtime.Engine.Options.FarSite)];
+        SiteId[] near = [.. engine.Options.Sites.Where(site => site != engine.Options.FarSite)];
         if (preferredSites is not { Count: > 0 } || preferredSites.Except(near).Any())
             throw new InvalidRequestException(nameof(preferredSites), $"name one or more of the sites {string.Join(", ", near)}.");
-        using var deadline = new CancellationTokenSource(CreatedWithin, runtime.Engine.Clock);
+        using var deadline = new CancellationTokenSource(CreatedWithin, engine.Clock);
         var stores = near.ToDictionary(
             site => site,
             site => (Func<IReadOnlyList<GroupId>, CancellationToken, Task<string?>>)((
-                groups, stop) => runtime.Engine.Stores.PrepareAsync(site, groups, stop)));
-        await new GroupCreation(arbiter, stores, preferredSites).RunAsync(runtime.Groups, deadline.Token);
-        return runtime.Groups;
+                groups, stop) => engine.Stores.PrepareAsync(site, groups, stop)));
+        await new GroupCreation(arbiter, stores, preferredSites).RunAsync(engine.Groups, deadline.Token);
+        return engine.Groups;
     }
 }

@@ -4,7 +4,7 @@ using Orleans.Serialization;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Gives the outbox's events to one activation, in its turns, unless it has had them (S19).</summary>
-internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRuntime runtime, Serializer<TypedEvent> serializer)
+internal sealed class EventInbox(IGrainContextAccessor accessor, IStateHost engine, Serializer<TypedEvent> serializer)
     : IEventInbox
 {
     /// <summary>After so long, the grain's other callers get a turn.</summary>
@@ -23,7 +23,7 @@ internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRunt
     {
         // Its caller has timed out, or is the group's former holder.
         if (!_busy.Add(group)) return new(0, "it is still handling an earlier delivery.");
-        var (taken, began) = (0, runtime.Engine.Now);
+        var (taken, began) = (0, engine.Now);
         try
         {
             do
@@ -33,7 +33,7 @@ internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRunt
                 if (_activation is null || !await _activation.HasAsync(receipt)) await HandleAsync(next, receipt);
                 _handled[group] = next.Stamp;
             }
-            while (++taken < events.Length && MayGoOn && runtime.Engine.Now - began < Turn);
+            while (++taken < events.Length && MayGoOn && engine.Now - began < Turn);
             return new(taken);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
@@ -60,7 +60,7 @@ internal sealed class EventInbox(IGrainContextAccessor accessor, StrongStateRunt
         {
             if (!await _activation!.HasAsync(receipt)) throw;
             if (error.GetBaseException() is not EventAppliedException || scope.HasTriedAgain)
-                runtime.Engine.Outboxes.Reports.OnUnfinished(_grain.GrainId, delivery.Id, error);
+                engine.Outboxes.Reports.OnUnfinished(_grain.GrainId, delivery.Id, error);
         }
 
         Task GiveAsync() => item!.GiveAsync(_grain.GrainInstance!, delivery);

@@ -20,7 +20,7 @@ internal sealed class OutboxGrain(IServiceProvider services) : Grain, IOutboxGra
 
     private async Task<OutboxReport> AskAllAsync(Func<IGroupOutboxGrain, Task<OutboxReport>> ask)
     {
-        var groups = services.GetService<StrongStateRuntime>()?.Groups ?? 0;
+        var groups = services.GetService<ISiloContext>()?.Groups ?? 0;
         var all = await Task.WhenAll(Enumerable.Range(0, groups).Select(AskAsync));
         return OutboxReport.Of(all.Sum(one => one.Events), all.SelectMany(one => one.Backlogs), all.SelectMany(one => one.Unreached));
 
@@ -54,11 +54,11 @@ internal interface IGroupOutboxGrain : IGrainWithStringKey
 
 /// <inheritdoc cref="IGroupOutboxGrain"/>
 [GrainType(Type), GlobalSingleInstance]
-internal sealed class GroupOutboxGrain(StrongStateRuntime runtime) : Grain, IGroupOutboxGrain
+internal sealed class GroupOutboxGrain(IStateHost engine) : Grain, IGroupOutboxGrain
 {
     public const string Type = "aa.outbox-group";
 
-    private GroupOutbox Outbox => runtime.Engine.Outboxes.Of(GrainContext.GetComponent<StrongActivation>()!.Lease!.Held);
+    private GroupOutbox Outbox => engine.Outboxes.Of(GrainContext.GetComponent<StrongActivation>()!.Lease!.Held);
 
     /// <inheritdoc/>
     public async Task<OutboxReport> ListAsync(string? subscriber) => ReportOf(await FindAsync(subscriber));
@@ -76,7 +76,7 @@ internal sealed class GroupOutboxGrain(StrongStateRuntime runtime) : Grain, IGro
             if (first is null ? !backlog.IsParked : first != backlog.First || backlog.Failure is null) continue;
             dropped.Add(new(courier, backlog with { Events = first is null ? courier.Queue.Size.Events : 1 }, stamp));
             courier.Queue.Acknowledge(first is null ? Outbox.Released : stamp);
-            runtime.Engine.Outboxes.Reports.OnDropped(dropped[^1].Backlog);
+            engine.Outboxes.Reports.OnDropped(dropped[^1].Backlog);
         }
 
         return await ResumeAsync(dropped);

@@ -4,12 +4,12 @@ using Orleans.Transactions;
 namespace ActiveActive.Arbitration;
 
 /// <inheritdoc cref="IOutbox"/>
-internal sealed class StrongOutbox(StrongStateRuntime runtime, StrongActivations activations, Serializer<TypedEvent> serializer) : IOutbox
+internal sealed class StrongOutbox(IStateHost engine, StrongActivations activations, Serializer<TypedEvent> serializer) : IOutbox
 {
     private const int MaxEventBytes = 1 << 20;
 
     /// <inheritdoc/>
-    public bool IsAvailable => runtime.Engine.Format.IsTwo;
+    public bool IsAvailable => engine.Format.IsTwo;
 
     private StrongActivation Publisher => activations.Running ?? throw new InvalidOperationException(
         "only a grain with strong state can use the outbox, in its own turns: give it a [StrongState], or share it.");
@@ -47,7 +47,6 @@ internal sealed class StrongOutbox(StrongStateRuntime runtime, StrongActivations
 
     private OutboxEvent Make<TEvent>(StrongActivation publisher, GrainId subscriber, TEvent item, bool isHandler)
     {
-        var engine = runtime.Engine;
         if (!IsAvailable)
             throw new SiteUnavailableException("the outbox can be used once all sites run, and every silo has Strong:Format=2.");
 

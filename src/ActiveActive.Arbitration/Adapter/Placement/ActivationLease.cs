@@ -7,7 +7,7 @@ namespace ActiveActive.Arbitration;
 /// One activation's share of its silo's <see cref="Sublease"/> (S14). The activation starts once the holder has admitted it, and ends when
 /// another silo may have run its grain. Thread-safe.
 /// </summary>
-internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivation activation, bool isResident)
+internal sealed class ActivationLease(ActivationHost host, StrongActivation activation, bool isResident)
     : BookedActivation(new(activation.Context.GrainId, activation.Context.ActivationId), isResident),
         IGrainLease, ILifecycleObserver, IGrainMigrationParticipant
 {
@@ -52,7 +52,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     public HeldGroup? HeldHere => _held ?? Sublease.View.Held;
 
     /// <summary>In the activation's turns.</summary>
-    public ActivationRecords Records => _records ??= new(this, Engine.Cells, runtime.Holders);
+    public ActivationRecords Records => _records ??= new(this, Engine.Cells, host.Holders);
 
     FencingToken IGrainLease.Token => MayRead ? Token : throw (_hasBegun ? CallEffects.Refuse(Refusal()) : NotYet());
 
@@ -83,7 +83,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
     public MonotonicTime PatientUntil =>
         Engine.Now + (Engine.Options.ServingWait == TimeSpan.Zero ? TimeSpan.Zero : Engine.Waiting.Patience * 0.9);
 
-    private OwnershipEngine Engine => runtime.Engine;
+    private IStateHost Engine => host.Engine;
 
     private GroupSublease Sublease => activation.Group.Sublease;
 
@@ -102,7 +102,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
         }
         else if (rejection is ActiveActiveException told and (OwnerUnreachableException or ArbiterUnreachableException))
         {
-            rejection = context.ActivationServices.GetRequiredService<StrongStateRuntime>().BeforeCall(context.GrainId, told);
+            rejection = context.ActivationServices.GetRequiredService<StrongGrains>().BeforeCall(context.GrainId, told);
         }
 
         context.Deactivate(new(DeactivationReasonCode.ApplicationRequested, rejection, "it cannot be served here"), CancellationToken.None);
@@ -220,7 +220,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
 
         // Orleans keeps it until its successor has started, which may need the group to have moved.
         activation.Group.Remove(activation);
-        if (runtime.Stop.HasBegun) runtime.Stop.WaitFor(activation.Context.Deactivated);
+        if (host.Stop.HasBegun) host.Stop.WaitFor(activation.Context.Deactivated);
     }
 
     public void OnRehydrate(IRehydrationContext rehydrationContext)
@@ -267,3 +267,7 @@ internal sealed class ActivationLease(StrongStateRuntime runtime, StrongActivati
         ? new(DeactivationReasonCode.ApplicationRequested, "ownership of its strong state was lost")
         : new(DeactivationReasonCode.DuplicateActivation, "Orleans has activated its grain in another silo"));
 }
+
+/// <summary>What a silo's activations need of it. They are many, so each has one reference to all of it.</summary>
+internal sealed record ActivationHost(
+    IStateHost Engine, ActiveGroups Groups, HolderLink Holders, GracefulStop Stop, RelayMigrations Migrations);

@@ -6,7 +6,7 @@ namespace ActiveActive.Arbitration;
 /// Keeps the grains that take part in transactions active when another silo ends (S12). Orleans would deactivate those whose directory
 /// entries that silo had, with their locks. The roster already rules out a second activation, so they are only registered again.
 /// </summary>
-internal sealed class DirectoryEntries(StrongStateRuntime runtime, IServiceProvider services)
+internal sealed class DirectoryEntries(ActiveGroups active, IServiceProvider services)
 {
     private const int AtOnce = 32;
 
@@ -36,7 +36,7 @@ internal sealed class DirectoryEntries(StrongStateRuntime runtime, IServiceProvi
     private async Task RegisterAllAsync(MembershipVersion members, CancellationToken stop)
     {
         var directory = SiloInternals.LocatorsOf(services);
-        var kept = runtime.Activations.Values.Concat(runtime.Placed.Values).SelectMany(group => group.Find(one => one.OutlivesItsEntry));
+        var kept = active.Residents.Values.Concat(active.Placed.Values).SelectMany(group => group.Find(one => one.OutlivesItsEntry));
 
         // Those with locks come first: their transactions are about to call them again.
         await Parallel.ForEachAsync(

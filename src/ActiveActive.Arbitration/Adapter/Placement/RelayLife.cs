@@ -13,7 +13,7 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
     private static readonly DeactivationReason MakesWay = new(DeactivationReasonCode.ApplicationRequested, "it makes way for its grain");
 
     private readonly StrongActivation _relay;
-    private readonly StrongStateRuntime _runtime;
+    private readonly ActivationHost _host;
     private readonly CancellationToken _here;
     private readonly TaskCompletionSource? _started;
     private CancellationTokenRegistration _registration;
@@ -21,14 +21,14 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
     private bool _isStopped;
 
     /// <param name="relay">While it is being created.</param>
-    /// <param name="runtime">The silo's.</param>
+    /// <param name="host">The silo's.</param>
     /// <param name="here">Cancelled when its group comes to this cluster.</param>
-    public RelayLife(StrongActivation relay, StrongStateRuntime runtime, CancellationToken here)
+    public RelayLife(StrongActivation relay, ActivationHost host, CancellationToken here)
     {
-        (_relay, _runtime, _here) = (relay, runtime, here);
+        (_relay, _host, _here) = (relay, host, here);
         Context.ObservableLifecycle.Subscribe(nameof(StrongRelay), GrainLifecycleStage.Last, this);
         Context.ObservableLifecycle.AddMigrationParticipant(this);
-        if (runtime.Stop.HasBegun) runtime.Stop.WaitFor(Task.WhenAny((_started = new()).Task, Context.Deactivated));
+        if (host.Stop.HasBegun) host.Stop.WaitFor(Task.WhenAny((_started = new()).Task, Context.Deactivated));
     }
 
     /// <inheritdoc cref="ActivationFacts.HasMigrated"/>
@@ -39,10 +39,10 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
     /// <summary>In its turns.</summary>
     public void Meet(ActivationFate fate)
     {
-        if (_runtime.Stop.HasBegun) _runtime.Stop.WaitFor(Context.Deactivated);
+        if (_host.Stop.HasBegun) _host.Stop.WaitFor(Context.Deactivated);
         Context.Scheduler.QueueAction(() =>
         {
-            if (fate == ActivationFate.Migrates && _runtime.Migrations.TryBegin(Context)) return;
+            if (fate == ActivationFate.Migrates && _host.Migrations.TryBegin(Context)) return;
             if (fate != ActivationFate.Ends) _forgetting ??= ForgetAddressAsync();
             Context.Deactivate(MakesWay, CancellationToken.None);
         });
@@ -77,7 +77,7 @@ internal sealed class RelayLife : ILifecycleObserver, IGrainMigrationParticipant
         directory.InvalidateCache(Context.Address);
     }
 
-    private void OnArrival() => _runtime.Engine.Pacer.Post(Pacer.Deactivations, () => Context.Scheduler.QueueAction(() =>
+    private void OnArrival() => _host.Engine.Pacer.Post(Pacer.Deactivations, () => Context.Scheduler.QueueAction(() =>
     {
         if (_relay.HasStarted) Meet(ActivationFate.Ends);
         else if (!_isStopped) EndOnceStarted();

@@ -7,7 +7,7 @@ namespace ActiveActive.Arbitration;
 /// Orleans sends a silo one batch at a time, and waits until all its grains are active there. So a grain whose <c>OnActivateAsync</c> calls
 /// one that is migrating behind it would wait until its timeout, and all later ones with it.
 /// </remarks>
-internal sealed class RelayMigrations(OwnershipEngine engine)
+internal sealed class RelayMigrations(ISiloContext engine)
 {
     private readonly Lock _gate = new();
     private MonotonicTime? _stuckUntil;

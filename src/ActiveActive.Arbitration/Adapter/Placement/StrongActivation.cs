@@ -21,7 +21,7 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     private bool _isProbed;
     private int _calling;
     private CallList _calls;
-    private StatesByName<string> _providers;
+    private StatesByName<(string Provider, string Cell)> _claims;
 
     /// <summary>Any thread.</summary>
     public IGrainContext Context => context;
@@ -118,13 +118,21 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     }
 
     /// <summary>Counts a call that it makes out (1) and back (-1). Any thread.</summary>
-    public void OnCalling(int change) => Interlocked.Add(ref _calling, change);
+    public void OnCalling(int change, bool isUnaged)
+    {
+        Interlocked.Add(ref _calling, change);
+        if (isUnaged) group.OnUnagedCall(change);
+    }
 
     public ActivationRecords UseRecords() => Records ??= Lease!.Records;
 
-    /// <returns>The provider through which it has first used a state.</returns>
-    public string Claim(string state, string provider) =>
-        !_providers.TryAdd(state, provider) && _providers.TryGetValue(state, out var first) ? first : provider;
+    /// <returns>The provider through which it has first used a state, and the name of that state's cell.</returns>
+    public (string Provider, string Cell) Claim(string state, string provider)
+    {
+        if (!_claims.TryGetValue(state, out var first))
+            _claims.TryAdd(state, first = (provider, StateRecord.CellOf(context.GrainId, state)));
+        return first;
+    }
 
     public void Add(IStrongFacet facet) => _facets = [.. _facets, facet];
 
@@ -226,6 +234,8 @@ internal sealed class StrongActivations(IServiceProvider services)
 
     public void Add(GrainType type) => _types[type] = true;
 
+    public bool Has(GrainType type) => _types.ContainsKey(type);
+
     public StrongActivation? Of(IGrainContext? context) =>
-        context is not null && _types.ContainsKey(context.GrainId.Type) ? context.GetComponent<StrongActivation>() : null;
+        context is not null && Has(context.GrainId.Type) ? context.GetComponent<StrongActivation>() : null;
 }

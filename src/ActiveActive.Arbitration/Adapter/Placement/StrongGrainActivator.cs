@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 /// moves to this cluster.
 /// </summary>
 internal sealed class StrongGrainActivator(
-    IGrainActivator grains, Type grainClass, bool takesTurns, StrongStateRuntime runtime, IServiceProvider services) : IGrainActivator
+    IGrainActivator grains, Type grainClass, bool takesTurns, ActivationHost host, IServiceProvider services) : IGrainActivator
 {
     /// <summary>Grains with <c>[StrongState]</c> were released as reentrant, so their call cycles keep working.</summary>
     private readonly bool _breaksCycles = takesTurns && StrongGrainClass.Read(grainClass).Count > 0;
@@ -25,22 +25,22 @@ internal sealed class StrongGrainActivator(
     private readonly Lazy<GrainConstructorArgumentFactory?> _otherStates = new(
         () => StrongGrainClass.HasReplicatedState(grainClass) ? new GrainConstructorArgumentFactory(services, grainClass) : null);
 
-    public FailedActivations? Failed { get; } = FailedActivations.For(grainClass, runtime.Engine.Clock);
+    public FailedActivations? Failed { get; } = FailedActivations.For(grainClass, host.Engine.Clock);
 
     /// <inheritdoc/>
     public object CreateInstance(IGrainContext context)
     {
-        var group = (_isResident ? runtime.Activations : runtime.Placed)[runtime.GroupOf(context.GrainId)];
+        var group = (_isResident ? host.Groups.Residents : host.Groups.Placed)[host.Engine.GroupOf(context.GrainId)];
         var activation = new StrongActivation(context, group) { Refusal = Failed?.Take(context.GrainId) };
         context.SetComponent(activation);
-        if (runtime.Engine.Locator.ArrivalUnless(group.Id, () => activation.Refusal is null && group.TryAdd(activation)) is not { } here)
-            return CreateGrain(activation);
+        var arrival = host.Engine.Locator.ArrivalUnless(group.Id, silo => activation.Refusal is null && group.TryAdd(activation, silo));
+        if (arrival is not { } here) return CreateGrain(activation);
         activation.IsRelay = true;
         if (takesTurns) _interleave.Value(context);
-        activation.Relay = new(activation, runtime, here);
+        activation.Relay = new(activation, host, here);
         // Its shared states are blank, and a grain that it migrates into must not take them for read.
         if (_otherStates.Value?.CreateArguments(context) is not null && _sharesStorage)
-            context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(runtime, activation, isResident: true));
+            context.ObservableLifecycle.AddMigrationParticipant(new ActivationLease(host, activation, isResident: true));
         return _relay.Value;
     }
 
@@ -65,7 +65,7 @@ internal sealed class StrongGrainActivator(
         try
         {
             var context = activation.Context;
-            var lease = activation.Lease = new(runtime, activation, _isResident);
+            var lease = activation.Lease = new(host, activation, _isResident);
             context.SetComponent<IGrainLease>(lease);
             context.ObservableLifecycle.Subscribe(nameof(ActivationLease), GrainLifecycleStage.First, lease);
             if (_sharesStorage || !_isResident) context.ObservableLifecycle.AddMigrationParticipant(lease);
@@ -91,8 +91,8 @@ internal sealed class StrongGrainActivators(GrainClassMap classes, IServiceProvi
         // Resolved here and not in the constructor: the runtime depends on this class.
         services.GetRequiredService<StrongActivations>().Add(grainType);
         var isReentrant = properties.Properties.TryGetValue(WellKnownGrainTypeProperties.Reentrant, out var value) && bool.Parse(value);
-        var runtime = services.GetRequiredService<StrongStateRuntime>();
-        var activator = new StrongGrainActivator(grains, grainClass, !isReentrant, runtime, services);
+        var host = services.GetRequiredService<ActivationHost>();
+        var activator = new StrongGrainActivator(grains, grainClass, !isReentrant, host, services);
         shared.SetComponent<IGrainActivator>(activator);
         if (activator.Failed is { } failed) shared.SetComponent(failed);
     }

@@ -30,7 +30,7 @@ internal sealed class StrongGrainProperties(IServiceProvider services, IOptions<
             if (services.GetService<ISiteIdentity>()?.Site == options.Value.FarSite) properties[FarReadsAttribute.GrainProperty] = "true";
         }
 
-        if (grainType == StrongStateRuntime.GroupGrain && grains.Options.Default == SharingMode.Strong)
+        if (grainType == GroupLocator.GroupGrain && grains.Options.Default == SharingMode.Strong)
             properties[StrongGroups.CallTimeoutProperty] = $"{services.GetRequiredService<WaitingWork>().Patience:c}";
 
         if (!GrainSharing.IsOfRuntime(grainClass)) properties[StrongGrainTypes.Activations] = $"{grains.Of(grainClass).Activations}";

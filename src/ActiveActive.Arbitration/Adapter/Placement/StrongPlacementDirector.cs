@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 /// which saves each write a hop, and a relay stays in its caller's silo.
 /// </summary>
 internal sealed class StrongPlacementDirector(
-    StrongStateRuntime runtime, IOwnershipSteps ownership, ISiloStatusOracle silos, DeployedClasses classes,
+    IOwnership engine, ActiveGroups active, ISiloStatusOracle silos, DeployedClasses classes,
     PlacementDirectorResolver directors,
     IServiceProvider services) : IPlacementDirector
 {
@@ -28,17 +28,17 @@ internal sealed class StrongPlacementDirector(
             services.GetRequiredService<MissingClasses>().IsDelivery(new(target.GrainIdentity, target.InterfaceType)))
         {
             // Its sender would take Orleans' error for the grain's own, and skip the tick or event.
-            throw new OwnerUnreachableException($"no silo of site {runtime.Site} can run {target.GrainIdentity} now: {error.Message}");
+            throw new OwnerUnreachableException($"no silo of site {engine.Site} can run {target.GrainIdentity} now: {error.Message}");
         }
     }
 
     private async ValueTask<SiloAddress> ChooseAsync(PlacementTarget target, IPlacementContext context)
     {
         var grain = target.GrainIdentity;
-        var location = await runtime.Engine.Locator.LocateAsync(runtime.GroupOf(grain));
+        var location = await engine.Locator.LocateAsync(engine.GroupOf(grain));
         var type = classes.Find(grain.Type) is { } found && found.IsPlaced() ? found : null;
         var own = type is null ? null : StrategyOf(grain.Type, type);
-        if (location.Holder?.Site != runtime.Site) return await PlaceRelayAsync(own, target, context);
+        if (location.Holder?.Site != engine.Site) return await PlaceRelayAsync(own, target, context);
 
         var compatible = context.GetCompatibleSilos(target);
         var holder = Array.Find(compatible, silo => NameOf(silo) == location.Holder.Silo);
@@ -48,7 +48,7 @@ internal sealed class StrongPlacementDirector(
         var hint = IPlacementDirector.GetPlacementHint(target.RequestContextData, compatible);
         // Any number of grains may have one affinity key, and so one holder. Orleans spreads those by load.
         if (own is null && hint is null && holder is not null && !leavesHolder
-            && (compatible.Length == 1 || runtime.Engine.Affinity.KeyOf(grain) is null)) return holder;
+            && (compatible.Length == 1 || engine.Affinity.KeyOf(grain) is null)) return holder;
         if (type is null || Hosts(grain, compatible, context.LocalSilo, leavesHolder && hint is null) is not [_, ..] hosts)
             return holder ?? Nearest(compatible, context);
         return await PlaceAsync(own ?? Default, target, new Among(hosts, context));
@@ -74,21 +74,15 @@ internal sealed class StrongPlacementDirector(
     }
 
     /// <summary>Orleans still takes a silo for active while its grains leave.</summary>
-    private SiloAddress[] Hosts(GrainId grain, SiloAddress[] compatible, SiloAddress local, bool leavesLocal)
+    private SiloAddress[] Hosts(GrainId grain, SiloAddress[] compatible, SiloAddress local, bool leavesLocal) => engine.Read(own =>
     {
-        string[] leaving;
-        lock (ownership.Gate)
-        {
-            var admission = runtime.Placed[runtime.GroupOf(grain)].Admission;
-            if (!ownership.Machine.SiteHasSubleases(ownership.Now)) return [];
-            if (admission.IsStopping && admission.Departure?.IsWanted(grain) == true && compatible.Contains(local)) return [local];
-            leavesLocal |= admission.IsStopping;
-            leaving = [.. ownership.Machine.OtherSilos(ownership.Now).Where(s => s.Site == runtime.Site && s.Record.IsLeaving)
-                .Select(s => s.Silo)];
-        }
-
-        return Array.FindAll(compatible, silo => silo.Equals(local) ? !leavesLocal : !leaving.Contains(NameOf(silo)));
-    }
+        var admission = active.Placed[engine.GroupOf(grain)].Admission;
+        if (!own.Machine.SiteHasSubleases(own.Now)) return [];
+        if (admission.IsStopping && admission.Departure?.IsWanted(grain) == true && compatible.Contains(local)) return [local];
+        string[] leaving = [.. own.Machine.OtherSilos(own.Now).Where(s => s.Site == engine.Site && s.Record.IsLeaving).Select(s => s.Silo)];
+        var takesLocal = !leavesLocal && !admission.IsStopping;
+        return Array.FindAll(compatible, silo => silo.Equals(local) ? takesLocal : !leaving.Contains(NameOf(silo)));
+    });
 
     /// <summary>The class's strategy, or the default one if the application has replaced Orleans'; else null.</summary>
     private PlacementStrategy? StrategyOf(GrainType type, GrainProperties properties)

@@ -37,7 +37,7 @@ internal class StrongRelay : DispatchProxy
     public static Action<IGrainContext> Interleaving(IServiceProvider services)
     {
         var type = SiloInternals.CanInterleave;
-        var always = services.GetRequiredService<GrainTypeSharedContextResolver>().GetComponents(StrongStateRuntime.GroupGrain)
+        var always = services.GetRequiredService<GrainTypeSharedContextResolver>().GetComponents(GroupLocator.GroupGrain)
             .GetComponent(type);
         var set = typeof(IGrainContext).GetMethod(nameof(IGrainContext.SetComponent))!.MakeGenericMethod(type);
         return relay => set.Invoke(relay, [always]);

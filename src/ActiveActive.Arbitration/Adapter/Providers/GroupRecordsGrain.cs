@@ -36,7 +36,7 @@ internal interface IGroupRecordsGrain : IGrainWithStringKey
 
 /// <inheritdoc cref="IGroupRecordsGrain"/>
 [GrainType(Type), GlobalSingleInstance, Reentrant]
-internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGroupRecordsGrain
+internal sealed class GroupRecordsGrain(IStateHost engine, StrongGrains strong) : Grain, IGroupRecordsGrain
 {
     public const string Type = "aa.strong-records";
 
@@ -50,7 +50,7 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
     /// <inheritdoc/>
     public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag)
     {
-        runtime.Engine.Export.RequireOpen();
+        engine.Export.RequireOpen();
         return UseAsync(cell, records => records.WriteAsync(cell, bytes, eTag));
     }
 
@@ -61,17 +61,15 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
     {
         var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
         await lease.RequireAsync();
-        lock (runtime.Engine.Gate) return lease.Held.Holder.Committed;
+        return lease.Held.Tail.End;
     }
 
     public async Task NudgeAsync()
     {
         var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
         await lease.RequireAsync();
-        lock (runtime.Engine.Gate)
-            if (lease.Held.Holder.Trimmable == lease.Held.Holder.Committed)
-                return;
-        await CellWriter.CommitWithoutStateAsync(runtime.Engine, lease.Held, []);
+        if (engine.Read(_ => lease.Held.Holder.Trimmable == lease.Held.Holder.Committed)) return;
+        await CellWriter.CommitWithoutStateAsync(engine, lease.Held, []);
     }
 
     public Task<ListedCells> ListAsync(long after) => ListAsync(cells => cells.ReadAsync(after));
@@ -82,14 +80,14 @@ internal sealed class GroupRecordsGrain(StrongStateRuntime runtime) : Grain, IGr
     {
         var lease = GrainContext.GetComponent<StrongActivation>()!.Lease!;
         await lease.RequireAsync();
-        return await read(new(runtime.Engine, lease.Held));
+        return await read(new(engine, lease.Held));
     }
 
     private async Task<T> UseAsync<T>(string cell, Func<HeldRecords, Task<T>> use)
     {
         var held = GrainContext.GetComponent<StrongActivation>()!.Lease!.Held;
-        runtime.RequireIn(held.Group, cell);
-        using var records = runtime.Engine.Cells.RecordsOf(held);
+        strong.RequireIn(held.Group, cell);
+        using var records = engine.Cells.RecordsOf(held);
         try
         {
             return await use(records);

@@ -16,13 +16,13 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     public StorageForms Forms => forms;
 
     // Resolved late: much of the silo may depend on its storage.
-    private StrongStateRuntime Runtime => field ??= services.GetRequiredService<StrongStateRuntime>();
+    private IStateHost Engine => field ??= services.GetRequiredService<IStateHost>();
 
     private IFormerStorage? Former => field ??= services.GetService<IFormerStorage>();
 
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 
-    private IStateRecords?[] Groups => field ??= new IStateRecords?[Runtime.Groups];
+    private IStateRecords?[] Groups => field ??= new IStateRecords?[Engine.Groups];
 
     /// <inheritdoc/>
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
@@ -45,24 +45,24 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
 
     /// <inheritdoc/>
     public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        EncloseAsync(grainId, envelope => WriteAsync(stateName, grainId, grainState, envelope));
+        ScopeOf(grainId, out var own) is { } scope
+            ? EncloseAsync(scope, stateName, grainId, grainState)
+            : StoreAsync(own, stateName, grainId, grainState, Envelope.None);
 
     /// <inheritdoc/>
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        EncloseAsync(grainId, envelope => ClearAsync(stateName, grainId, grainState, envelope));
+        ScopeOf(grainId, out _)?.WriteAsync(envelope => ClearAsync(stateName, grainId, grainState, envelope))
+        ?? ClearAsync(stateName, grainId, grainState, Envelope.None);
 
     /// <summary>Writes a state. Only the grain's own activation has anything in the envelope.</summary>
-    public async Task WriteAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope)
-    {
-        holder.ETag = await StoreAsync<T>(state, grain, forms.Encode(holder.State), holder.ETag, envelope);
-        holder.RecordExists = true;
-    }
+    public Task WriteAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope) =>
+        StoreAsync(OwnActivation(grain), state, grain, holder, envelope);
 
     /// <summary>Clears it likewise.</summary>
     public async Task ClearAsync<T>(string state, GrainId grain, IGrainState<T> holder, Envelope envelope)
     {
-        await StoreAsync<T>(state, grain, await MarkOfClearedAsync<T>(state, grain), holder.ETag, envelope);
-        Set(holder, New<T>(), eTag: null);
+        var mark = await MarkOfClearedAsync<T>(state, grain);
+        await StoreAsync(OwnActivation(grain), state, grain, holder, envelope, mark);
     }
 
     /// <summary>What a cleared state leaves in its cell, which may be nothing.</summary>
@@ -84,7 +84,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     private async Task<StateRecord> ReadAsync<T>(StrongActivation? own, string state, GrainId grain)
     {
         if (services.GetService<IStateKinds>() is { } kinds) await kinds.RequireSharedAsync(grain, state);
-        var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
+        var (records, cell) = RecordsOf(own, state, grain);
         var record = await records.ReadAsync(cell);
         if (record.Bytes.IsEmpty && Former is not null && await ReadFormerAsync<T>(Former, state, grain) is { } found)
             record = await records.SeedAsync(cell, forms.Encode(found.State));
@@ -95,33 +95,45 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     /// <summary>Only reads of the site's store take turns. The application's database gets as many at once as in Orleans.</summary>
     private Task<IGrainState<T>?> ReadFormerAsync<T>(IFormerStorage former, string state, GrainId grain) => former.IsDatabase(provider)
         ? former.ReadAsync<T>(provider, state, grain)
-        : Runtime.Engine.Windows.ImportAsync(() => former.ReadAsync<T>(provider, state, grain));
+        : Engine.Windows.ImportAsync(() => former.ReadAsync<T>(provider, state, grain));
 
-    private Task EncloseAsync(GrainId grain, Func<Envelope, Task> write)
+    private CommitScope? ScopeOf(GrainId grain, out StrongActivation? own)
     {
-        var own = OwnActivation(grain);
+        own = OwnActivation(grain);
         own?.RequireTrust();
-        return CommitScope.Of(own?.Context) is { } scope ? scope.WriteAsync(write) : write(Envelope.None);
+        return CommitScope.Of(own?.Context);
     }
 
-    private async Task<string?> StoreAsync<T>(string state, GrainId grain, byte[] bytes, string? eTag, Envelope envelope)
+    private Task EncloseAsync<T>(CommitScope scope, string state, GrainId grain, IGrainState<T> holder) =>
+        scope.WriteAsync(envelope => WriteAsync(state, grain, holder, envelope));
+
+    /// <summary>Commits a state, or else the mark that clears it.</summary>
+    private async Task StoreAsync<T>(
+        StrongActivation? own, string state, GrainId grain, IGrainState<T> holder, Envelope envelope, byte[]? mark = null)
     {
+        var (bytes, eTag) = (mark ?? forms.Encode(holder.State), holder.ETag);
         using var span = StateTraces.Begin("strong change", grain, state);
-        var own = OwnActivation(grain);
+
         // A writer that has not read must not take a state for new that has yet to be imported.
         if (string.IsNullOrEmpty(eTag) && own?.Records?.HasImported(state) != true) await ReadAsync<T>(own, state, grain);
+        CallEffects.CallStep? step = null;
         try
         {
-            var (records, cell) = (RecordsOf(own, state, grain), StateRecord.CellOf(grain, state));
-            var write = records is GrainRecords held ? held.WriteAsync(cell, bytes, eTag, envelope) : records.WriteAsync(cell, bytes, eTag);
-            await CallEffects.OfWrite(write);
-            return await write;
+            var (records, cell) = RecordsOf(own, state, grain);
+            step = CallEffects.Current?.BeginStep();
+            eTag = records is GrainRecords held
+                ? (await held.RunAsync(RecordRequest.ToWrite(cell, bytes, eTag, envelope))).ETagOf(bytes)
+                : await records.WriteAsync(cell, bytes, eTag);
         }
-        catch (ActiveActiveException error) when (own is not null)
+        catch (ActiveActiveException error)
         {
-            IRefusalLog.Tell(own.Context, error);
+            step?.OnFailed(error);
+            if (own is not null) IRefusalLog.Tell(own.Context, error);
             throw;
         }
+
+        if (mark is null) (holder.ETag, holder.RecordExists) = (eTag, true);
+        else Set(holder, New<T>(), eTag: null);
     }
 
     /// <summary>Only then does a cleared state have to leave a mark.</summary>
@@ -130,7 +142,7 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         try
         {
             // An export may have left a row in a site that this one does not ask.
-            if (Runtime.Engine.Export.HasBegun && Former?.IsDatabase(provider) == true) return true;
+            if (Engine.Export.HasBegun && Former?.IsDatabase(provider) == true) return true;
             return Former is not null && (Former.IsUnread(provider) || await Former.MayHaveAsync<T>(provider, state, grain));
         }
         catch (ActiveActiveException)
@@ -142,18 +154,18 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
     private StrongActivation? OwnActivation(GrainId grain) =>
         Contexts.GrainContext is { } running && running.GrainId == grain ? running.GetComponent<StrongActivation>() : null;
 
-    private IStateRecords RecordsOf(StrongActivation? own, string state, GrainId grain)
+    private (IStateRecords Records, string Cell) RecordsOf(StrongActivation? own, string state, GrainId grain)
     {
         if (own?.Lease is null)
         {
             services.GetRequiredService<ProviderClaims>().Claim(grain, state, provider);
-            var group = Runtime.GroupOf(grain);
+            var group = Engine.GroupOf(grain);
             var grains = services.GetRequiredService<IGrainFactory>();
-            return Groups[group.Value] ?? (Groups[group.Value] = GroupRecordsGrain.Of(grains, group, Runtime.Groups));
+            return (Groups[group.Value] ??= GroupRecordsGrain.Of(grains, group, Engine.Groups), StateRecord.CellOf(grain, state));
         }
 
-        if (own.Claim(state, provider) is var first && first != provider) throw ProviderClaims.Refusal(grain, state, first, provider);
-        return own.UseRecords();
+        var (first, cell) = own.Claim(state, provider);
+        return first == provider ? (own.UseRecords(), cell) : throw ProviderClaims.Refusal(grain, state, first, provider);
     }
 
     private T New<T>() => services.GetRequiredService<IActivatorProvider>().GetActivator<T>().Create();

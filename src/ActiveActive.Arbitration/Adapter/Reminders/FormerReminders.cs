@@ -11,7 +11,7 @@ namespace ActiveActive.Arbitration;
 /// <see cref="ReminderImport"/>. Never writes to the table. Thread-safe.
 /// </summary>
 internal sealed partial class FormerReminders(
-    IReminderTable table, StandInReminderTable standIn, SharedReminders shared, StrongStateRuntime runtime, IServiceProvider services,
+    IReminderTable table, StandInReminderTable standIn, SharedReminders shared, IOwnership engine, IServiceProvider services,
     ILogger<FormerReminders> logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     /// <summary>The table is read in so many ranges of hashes, to keep each answer small.</summary>
@@ -26,7 +26,7 @@ internal sealed partial class FormerReminders(
 
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
-    private readonly DateTimeOffset _madeAt = runtime.Engine.Clock.GetUtcNow();
+    private readonly DateTimeOffset _madeAt = engine.Clock.GetUtcNow();
     private readonly Lock _gate = new();
     private Task<ILookup<GroupId, Row>>? _rows;
     private long _askedAt;
@@ -34,7 +34,7 @@ internal sealed partial class FormerReminders(
     /// <summary>Whether the table is Orleans' own in memory, which ends with its site.</summary>
     public bool IsVolatile => table.GetType().Assembly == typeof(IReminderTable).Assembly;
 
-    private TimeProvider Clock => runtime.Engine.Clock;
+    private TimeProvider Clock => engine.Clock;
 
     /// <summary>One page of a group's rows.</summary>
     /// <exception cref="ActiveActiveException">They cannot be read now.</exception>
@@ -111,7 +111,7 @@ internal sealed partial class FormerReminders(
     private async Task<ILookup<GroupId, Row>> ReadTableAsync()
     {
         // Until then Orleans' service fired them. Like that service, a silo does not make up for ticks from before its start.
-        var since = (runtime.Engine.Format.LastSeenOne ?? _madeAt).ToUnixTimeMilliseconds();
+        var since = (engine.Format.LastSeenOne ?? _madeAt).ToUnixTimeMilliseconds();
         const uint Width = (uint.MaxValue / Ranges) + 1;
         List<Row> rows = [];
         try
@@ -144,7 +144,7 @@ internal sealed partial class FormerReminders(
         var reminder = new StrongReminder(
             start, ReminderBeat.PeriodOf(entry.Period), Home: services.GetRequiredService<OrleansReminders>().HomeOf(grain));
         return new(
-            runtime.GroupOf(grain), type, ReminderTable.Key(grain, entry.ReminderName),
+            engine.GroupOf(grain), type, ReminderTable.Key(grain, entry.ReminderName),
             start < since ? ReminderBeat.Ticked(reminder, since) : reminder);
     }
 

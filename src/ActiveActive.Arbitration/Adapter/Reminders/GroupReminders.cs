@@ -24,7 +24,7 @@ internal sealed class GroupReminders
 
     private static readonly TimeSpan RetryEvery = TimeSpan.FromSeconds(1);
 
-    private readonly OwnershipEngine _engine;
+    private readonly IStateHost _engine;
     private readonly IStrongStateCodec _codec;
     private readonly StrongCell<ReminderIndex> _index;
     private readonly Lock _gate = new();
@@ -32,7 +32,7 @@ internal sealed class GroupReminders
     private readonly ReminderPlaces _places;
     private readonly List<Task<StrongCell<ReminderTable>>> _tables = [];
 
-    private GroupReminders(OwnershipEngine engine, IStrongStateCodec codec, StrongCell<ReminderIndex> index)
+    private GroupReminders(IStateHost engine, IStrongStateCodec codec, StrongCell<ReminderIndex> index)
     {
         (_engine, _codec, _index) = (engine, codec, index);
         _places = new(Math.Min(TableBytes, engine.Options.MaxStateBytes / 2));
@@ -61,7 +61,7 @@ internal sealed class GroupReminders
 
     /// <summary>Reads the reminders of a group that this silo holds.</summary>
     /// <exception cref="ActiveActiveException">It does not, or the store does not answer, or they cannot be read.</exception>
-    public static async Task<GroupReminders> OpenAsync(OwnershipEngine engine, IStrongStateCodec codec, GroupId group)
+    public static async Task<GroupReminders> OpenAsync(IStateHost engine, IStrongStateCodec codec, GroupId group)
     {
         var reminders = new GroupReminders(
             engine, codec, await engine.Cells.AttachAsync<ReminderIndex>(group, ReminderIndex.Cell, codec).ConfigureAwait(false));
@@ -80,8 +80,8 @@ internal sealed class GroupReminders
     /// <summary>Releases the tables.</summary>
     public void Close()
     {
-        foreach (var table in _tables.Where(t => t.IsCompletedSuccessfully)) _engine.Cells.Detach(table.Result);
-        _engine.Cells.Detach(_index);
+        foreach (var table in _tables.Where(t => t.IsCompletedSuccessfully)) table.Result.Release();
+        _index.Release();
     }
 
     /// <summary>A reminder as it is stored; null when there is none.</summary>
@@ -266,9 +266,10 @@ internal sealed class GroupReminders
 
     private async Task<StrongCell<ReminderTable>> AttachAsync(int table)
     {
-        var cell = await _engine.Cells.AttachAsync<ReminderTable>(Held.Group, ReminderTable.CellOf(table), _codec).ConfigureAwait(false);
+        var cell = await _engine.Cells.AttachAsync<ReminderTable>(Held.Group, ReminderTable.CellOf(table), ReminderTableCodec.For(_codec))
+            .ConfigureAwait(false);
         if (cell.Held == Held) return cell;
-        _engine.Cells.Detach(cell);
+        cell.Release();
         throw _engine.Locator.Refusal(Held.Group);
     }
 

@@ -11,16 +11,17 @@ namespace ActiveActive.Arbitration;
 /// Implements Orleans' own reminders (<see cref="IRemindable"/>, <c>RegisterOrUpdateReminder</c>) as strong ones, so migrated grains need
 /// no changes. Beside a reminder service of the application, <see cref="StandInReminders"/> chooses for each grain.
 /// </summary>
-internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory grains, IServiceProvider services) : IReminderRegistry
+internal sealed class OrleansReminders(ISiloContext engine, StrongGrains strong, IGrainFactory grains, IServiceProvider services)
+    : IReminderRegistry
 {
-    private readonly IGroupRemindersGrain?[] _groups = new IGroupRemindersGrain?[runtime.Groups];
+    private readonly IGroupRemindersGrain?[] _groups = new IGroupRemindersGrain?[engine.Groups];
     private readonly TimeSpan _shortest = ShortestPeriod(services);
 
     /// <inheritdoc/>
     public async Task<IGrainReminder> RegisterOrUpdateReminder(
         GrainId callingGrainId, string reminderName, TimeSpan dueTime, TimeSpan period)
     {
-        if (dueTime < TimeSpan.Zero || dueTime > DateTime.MaxValue - runtime.Engine.Clock.GetUtcNow().UtcDateTime)
+        if (dueTime < TimeSpan.Zero || dueTime > DateTime.MaxValue - engine.Clock.GetUtcNow().UtcDateTime)
             throw new ArgumentOutOfRangeException(
                 nameof(dueTime), dueTime, "a reminder's due time must be zero or more, and before the year 10000.");
         ArgumentOutOfRangeException.ThrowIfLessThan(period, TimeSpan.Zero);
@@ -41,7 +42,7 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
     }
 
     /// <summary>The <see cref="StrongReminder.Home"/> of what a grain sets in this site.</summary>
-    public string HomeOf(GrainId grain) => runtime.IsStrong(grain) ? string.Empty : runtime.Site.Value;
+    public string HomeOf(GrainId grain) => strong.IsStrong(grain) ? string.Empty : engine.Site.Value;
 
     /// <inheritdoc/>
     public Task UnregisterReminder(GrainId callingGrainId, IGrainReminder reminder)
@@ -85,8 +86,8 @@ internal sealed class OrleansReminders(StrongStateRuntime runtime, IGrainFactory
 
     public IGroupRemindersGrain GroupOf(GrainId grain)
     {
-        var group = runtime.GroupOf(grain);
-        return _groups[group.Value] ??= grains.GetGrain<IGroupRemindersGrain>(GroupRemindersGrain.KeyOf(group, runtime.Groups));
+        var group = engine.GroupOf(grain);
+        return _groups[group.Value] ??= grains.GetGrain<IGroupRemindersGrain>(GroupRemindersGrain.KeyOf(group, engine.Groups));
     }
 }
 

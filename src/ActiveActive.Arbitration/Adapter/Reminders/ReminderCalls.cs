@@ -23,7 +23,7 @@ internal sealed partial class ReminderCalls(
     public const string Name = "strong.remind";
 
     private readonly Lazy<IGrainFactory> _grains = new(services.GetRequiredService<IGrainFactory>);
-    private readonly Lazy<StrongStateRuntime> _runtime = new(services.GetRequiredService<StrongStateRuntime>);
+    private readonly Lazy<IGroupOwnership> _ownership = new(services.GetRequiredService<IGroupOwnership>);
     private readonly GrainId _source = CallSource.ServiceId("reminders", services.GetRequiredService<ILocalSiloDetails>().SiloAddress);
 
     /// <summary>Makes a call.</summary>
@@ -53,8 +53,8 @@ internal sealed partial class ReminderCalls(
     }
 
     /// <summary>The arbiter decides which sites have silos: a site that only the link cannot reach keeps its grains.</summary>
-    private bool IsElsewhere(string home) => home.Length > 0 && home != _runtime.Value.Site.Value
-        && _runtime.Value.Snapshot().LiveSites?.Contains(SiteId.Parse(home)) == true;
+    private bool IsElsewhere(string home) => home.Length > 0 && home != _ownership.Value.Site.Value
+        && _ownership.Value.Snapshot().LiveSites?.Contains(SiteId.Parse(home)) == true;
 
     private async Task<bool> SendAsync(SiteId home, SentReminder reminder, CancellationToken stopping)
     {

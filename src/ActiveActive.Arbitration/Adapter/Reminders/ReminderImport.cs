@@ -12,7 +12,7 @@ namespace ActiveActive.Arbitration;
 /// from which site, so nothing is imported twice, and a class that is shared later gets its turn then. Thread-safe.
 /// </summary>
 internal sealed partial class ReminderImport(
-    SharedReminders shared, FormerReminders own, StrongStateRuntime runtime, IServiceProvider services, ILogger<ReminderImport> logger)
+    SharedReminders shared, FormerReminders own, IOwnership engine, IServiceProvider services, ILogger<ReminderImport> logger)
 {
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(250);
@@ -26,9 +26,9 @@ internal sealed partial class ReminderImport(
 
     /// <summary>Fixed at the first hold: an import that has ended would not start again for a site that is added later.</summary>
     private IList<SiteId> Sites => field ??=
-        [.. runtime.Engine.Sites.Needed(runtime.Engine.Options.Sites.Where(site => site != runtime.Site)), runtime.Site];
+        [.. engine.Sites.Needed(engine.Options.Sites.Where(site => site != engine.Site)), engine.Site];
 
-    private TimeProvider Clock => runtime.Engine.Clock;
+    private TimeProvider Clock => engine.Clock;
 
     /// <summary>Whether reminders of a grain may yet be imported.</summary>
     public bool IsPending(ReminderIndex index, GrainId grain) => SharedReminders.TypeOf(grain.Type) is var type
@@ -81,7 +81,7 @@ internal sealed partial class ReminderImport(
     private async Task<string?> ImportAsync(GroupReminders group, bool needsAll)
     {
         var asksAll = shared.Import == SharingImport.AnySite || own.IsVolatile;
-        var readings = await Task.WhenAll(Sites.Where(site => asksAll || site == runtime.Site).OrderBy(site => site != runtime.Site)
+        var readings = await Task.WhenAll(Sites.Where(site => asksAll || site == engine.Site).OrderBy(site => site != engine.Site)
             .Select(site => ReadAsync(group, site)));
         var read = readings.Where(reading => reading.Problem is null).Select(reading => reading.Site).ToArray();
         if (!asksAll && read.Length > 0) read = [.. Sites];
@@ -121,7 +121,7 @@ internal sealed partial class ReminderImport(
         }
         catch (Exception error)
         {
-            var isGone = own.IsVolatile && site != runtime.Site && runtime.Snapshot().LiveSites?.Contains(site) == false;
+            var isGone = own.IsVolatile && site != engine.Site && engine.Reports.Snapshot().LiveSites?.Contains(site) == false;
             return new(site, [], isGone ? null
                 : $"the reminder table of site {site} cannot be read: {error.Message} If it has nothing that is needed, set "
                     + "Sharing:Import to OwnSite or None.");
@@ -129,7 +129,7 @@ internal sealed partial class ReminderImport(
     }
 
     private async Task<ReminderTable> ReadPageAsync(SiteId site, FormerRemindersRequest request, CancellationToken lost) =>
-        site == runtime.Site
+        site == engine.Site
             ? await own.ReadAsync(request, lost).WaitAsync(PageTimeout, Clock, lost)
             : FormerRemindersHandler.Codec.Decode<ReminderTable>(await services.GetRequiredService<ISiteLink>().GetPeer(site)
                 .CallAsync(FormerRemindersHandler.Name, FormerRemindersHandler.Codec.Encode(request), PageTimeout, lost));

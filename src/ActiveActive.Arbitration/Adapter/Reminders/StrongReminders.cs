@@ -31,7 +31,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Longest = TimeSpan.FromDays(366);
 
-    private readonly StrongStateRuntime _runtime;
+    private readonly ActiveGroups _active;
     private readonly StrongDiagnostics _diagnostics;
     private readonly IStrongStateCodec _codec;
     private readonly ReminderCalls _calls;
@@ -49,11 +49,11 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     private bool _isHeldBack;
 
     public StrongReminders(
-        StrongStateRuntime runtime, StrongDiagnostics diagnostics, IStrongStateCodec codec, ReminderCalls calls,
+        IStateHost engine, ActiveGroups active, StrongDiagnostics diagnostics, IStrongStateCodec codec, ReminderCalls calls,
         IServiceProvider services, ILogger<StrongReminders> logger, ReminderImport? import = null)
     {
-        (_import, _services) = (import, services);
-        (_runtime, _diagnostics, _codec, _calls, _logger) = (runtime, diagnostics, codec, calls, logger);
+        (Engine, _import, _services) = (engine, import, services);
+        (_active, _diagnostics, _codec, _calls, _logger) = (active, diagnostics, codec, calls, logger);
         diagnostics.Changed += OnChange;
         Engine.Metrics.Meter.CreateObservableGauge(
             "activeactive.strong.reminders.kept", () => Open.Sum(g => g.Count), "{reminder}", "Reminders of the groups this silo holds.");
@@ -62,7 +62,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             "How long the most overdue reminder has been due.");
     }
 
-    private OwnershipEngine Engine => _runtime.Engine;
+    private IStateHost Engine { get; }
 
     private bool HasRoom => Volatile.Read(ref _underWay) is var ticks && (ticks < MostNotBegun
         || (ticks < CallsAtOnce && Engine.Pacer.Waiting + Engine.Windows.WaitingReads < MostNotBegun));
@@ -139,7 +139,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     /// <param name="name">The one name to look for; null for all.</param>
     public async Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name)
     {
-        var reminders = await OpenAsync(_runtime.GroupOf(grain));
+        var reminders = await OpenAsync(Engine.GroupOf(grain));
         var key = ReminderTable.Key(grain, name ?? string.Empty);
         if (_import is not null && !IsKnown() && await _import.CompleteAsync(reminders, grain) is { } problem && !IsKnown())
             throw new SiteUnavailableException($"the reminders of {grain} are not all imported yet: {problem}");
@@ -200,7 +200,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
         async Task WriteAsync()
         {
             Engine.Export.RequireOpen();
-            await change(await OpenAsync(_runtime.GroupOf(grain)));
+            await change(await OpenAsync(Engine.GroupOf(grain)));
         }
     }
 
@@ -306,7 +306,7 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             isMore = false;
             foreach (var reminders in Open.Where(r => r.NextAt <= now && Engine.Serves(r.Held)).OrderBy(r => r.NextAt).ToArray())
             {
-                var group = _runtime.Activations[reminders.Held.Group];
+                var group = _active.Residents[reminders.Held.Group];
                 var began = group.WorkBegan;
                 for (var taken = 0; taken < Turn && !(_isHeldBack = !HasRoom) && group.TryBeginTick() is { } running; taken++)
                 {

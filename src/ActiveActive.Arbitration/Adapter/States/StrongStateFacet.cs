@@ -49,7 +49,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     /// <summary>Its author promises that an operation leaves such an object as it is, so it needs no copy.</summary>
     private static readonly bool IsImmutable = typeof(T).IsDefined(typeof(ImmutableAttribute), inherit: false);
 
-    private readonly OwnershipEngine _engine;
+    private readonly IStateHost _engine;
     private readonly IStrongStateCodec _codec;
     private readonly IGrainContext _context;
     private readonly DeclaredStrongState<T> _state;
@@ -59,7 +59,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     private TransactionalAccess<T>? _access;
     private bool _isOver;
 
-    public StrongStateFacet(OwnershipEngine engine, IGrainContext context, DeclaredStrongState<T> state)
+    public StrongStateFacet(IStateHost engine, IGrainContext context, DeclaredStrongState<T> state)
     {
         (_engine, _codec, _context, _state) = (engine, state.Codec, context, state);
         _group = engine.GroupOf(context.GrainId);
@@ -142,7 +142,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     {
         TransactionFailures.RefuseWithin("clearing", Name, _context, "Replace it with a new object, or clear it afterwards.");
         var mark = _state.MarkOfCleared();
-        return RunAsync(StrongOperation<T>.Storing(_ => mark, id), cancellationToken);
+        return RunAsync(new BytesChange(_ => mark, id), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -206,7 +206,7 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
     public Task OnStop(CancellationToken cancellationToken = default)
     {
         _isOver = true;
-        if (_cell is { } cell) _engine.Cells.Detach(cell);
+        if (_cell is { } cell) cell.Release();
         _cell = null;
         return Task.CompletedTask;
     }
@@ -217,12 +217,12 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
         try
         {
             if (cell.IsNew && await _state.FindFormerAsync() is { } former)
-                await cell.RunAsync(StrongOperation<T>.Storing(stored => stored.IsEmpty ? former : stored), CancellationToken.None);
+                await cell.RunAsync(new BytesChange(stored => stored.IsEmpty ? former : stored), CancellationToken.None);
             if (_isOver) throw Ended();
         }
         catch (Exception)
         {
-            _engine.Cells.Detach(cell);
+            cell.Release();
             throw;
         }
 
@@ -246,15 +246,19 @@ internal sealed class StrongStateFacet<T> : IStrongState<T>, IStrongFacet where 
         return await Access.RunAsync(attempt, writes: true, operation);
     }
 
-    private Task<TResult> RunAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken) =>
+    private Task<TResult> RunAsync<TResult>(CellOperation<TResult> operation, CancellationToken cancellationToken) =>
         CommitScope.Of(_context) is { } scope
             ? EncloseAsync(scope, operation, cancellationToken) : CommitAsync(operation, cancellationToken);
 
     private Task<TResult> EncloseAsync<TResult>(
-        CommitScope scope, StrongOperation<T, TResult> operation, CancellationToken cancellationToken) =>
-        scope.WriteAsync(envelope => CommitAsync(operation.With(envelope), cancellationToken));
+        CommitScope scope, CellOperation<TResult> operation, CancellationToken cancellationToken) =>
+        scope.WriteAsync(envelope =>
+        {
+            operation.Envelope = envelope;
+            return CommitAsync(operation, cancellationToken);
+        });
 
-    private async Task<TResult> CommitAsync<TResult>(StrongOperation<T, TResult> operation, CancellationToken cancellationToken)
+    private async Task<TResult> CommitAsync<TResult>(CellOperation<TResult> operation, CancellationToken cancellationToken)
     {
         using var span = StateTraces.Begin("strong change", _context.GrainId, _state.Name);
         var step = CallEffects.Current?.BeginStep();

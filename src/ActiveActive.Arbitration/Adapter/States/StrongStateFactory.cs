@@ -23,7 +23,7 @@ internal sealed class StrongStateFactory : IAttributeToFactoryMapper<StrongState
         where T : class, new()
     {
         var services = context.ActivationServices;
-        var engine = services.GetRequiredService<StrongStateRuntime>().Engine;
+        var engine = services.GetRequiredService<IStateHost>();
         codec ??= services.GetRequiredService<IStrongStateCodec>();
         if (metadata.ImportFrom is { } provider && codec is JsonStrongStateCodec json) codec = json.After(provider);
         var declared = new DeclaredStrongState<T>(context, metadata, codec) { Kinds = services.GetService<IStateKinds>() };

@@ -5,7 +5,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>This silo as a holder: answers its guests' renewals and requests, and tells them when to renew early. Thread-safe.</summary>
 internal sealed class GuestDesk(
-    IOwnershipSteps ownership, CellLoader cells, Outboxes outboxes, IReadOnlyList<GroupSublease> subleases,
+    IOwnership ownership, CellLoader cells, Outboxes outboxes, IReadOnlyList<GroupSublease> subleases,
     Lazy<SiloServices<IGuestService>> silos)
 {
     private readonly ConditionalWeakTable<HeldGroup, GuestRecords> _records = [];
@@ -19,15 +19,15 @@ internal sealed class GuestDesk(
         {
             // A silo that has never read the arbiter may have another affinity rule (S32).
             if (Array.Exists(renewal.Arriving, booking => ownership.GroupOf(booking.Grain) != renewal.Group)) continue;
-            lock (ownership.Gate)
+            ownership.Change(silo =>
             {
-                if (ownership.Machine.RosterOf(renewal.Group) is not { } roster) continue;
-                grants[i] = roster.Answer(name, renewal, ownership.Machine.LeaseOf(roster.Holder), ownership.Now);
-                isAwaited |= roster.Holder.Phase >= HolderPhase.Draining && !roster.IsSubleased(ownership.Now);
-                subleases[renewal.Group.Value].Follow(ownership.Now);
-                if (grants[i] is not null && renewal.Ended is not [] && ownership.FindHeld(renewal.Group) is { } held)
+                if (silo.Machine.RosterOf(renewal.Group) is not { } roster) return;
+                grants[i] = roster.Answer(name, renewal, silo.Machine.LeaseOf(roster.Holder), silo.Now);
+                isAwaited |= roster.Holder.Phase >= HolderPhase.Draining && !roster.IsSubleased(silo.Now);
+                subleases[renewal.Group.Value].Follow(silo);
+                if (grants[i] is not null && renewal.Ended is not [] && silo.Held.GetValueOrDefault(renewal.Group) is { } held)
                     _records.GetOrCreateValue(held).Release(renewal.Ended);
-            }
+            });
         }
 
         if (isAwaited) ownership.Tick();
@@ -36,65 +36,59 @@ internal sealed class GuestDesk(
 
     public async Task<RecordAnswer> RunAsync(GuestRequest sent)
     {
-        Roster? roster;
-        Task<RecordAnswer> answer;
-        lock (ownership.Gate)
+        var (roster, answer) = ownership.Change(silo =>
         {
-            roster = ownership.Machine.RosterOf(sent.Group);
-            if (ownership.FindHeld(sent.Group) is not { } held || roster?.TryBeginRequest(sent.From) != true)
-                throw new OwnerUnreachableException(
-                    $"silo {ownership.Machine.Self.Silo} has no sublease for this activation of {sent.From.Grain}.");
-            answer = _records.GetOrCreateValue(held).UseAsync(sent.From, () => cells.RecordsOf(held, sent.Resumes), records =>
+            if (silo.Held.GetValueOrDefault(sent.Group) is not { } held || silo.Machine.RosterOf(sent.Group) is not { } guests
+                || !guests.TryBeginRequest(sent.From))
+                throw new OwnerUnreachableException($"silo {ownership.Silo} has no sublease for this activation of {sent.From.Grain}.");
+            return (guests, _records.GetOrCreateValue(held).UseAsync(sent.From, () => cells.RecordsOf(held, sent.Resumes), records =>
             {
                 var envelope = sent.Request.Envelope;
                 foreach (var one in envelope.Events) outboxes.Of(held).RequireRoom(one.Subscriber, isHandler: envelope.Receipts is not []);
                 return records.RunAsync(sent.Request);
-            });
-        }
-
+            }));
+        });
         try
         {
             return await answer.ConfigureAwait(false);
         }
         finally
         {
-            lock (ownership.Gate) roster.EndRequest(sent.From);
+            ownership.Change(_ => roster.EndRequest(sent.From));
         }
     }
 
-    /// <summary>Under the lock.</summary>
-    public void OnFollowed(GroupSublease sublease, MonotonicTime now)
+    public void OnFollowed(GroupSublease sublease, SiloView silo)
     {
-        var roster = ownership.Machine.RosterOf(sublease.Id);
+        var roster = silo.Machine.RosterOf(sublease.Id);
         var isNew = Interlocked.Exchange(ref _announced[sublease.Id.Value], roster) != roster;
         if (roster is null) return;
-        if (isNew) CallRoll(roster, now);
+        if (isNew) CallRoll(roster, silo);
         foreach (var guest in roster.TakeOutdated()) Nudge(roster, guest);
     }
 
     private void Nudge(Roster roster, string guest) => NudgeAsync(roster, all => all.At(SiloAddress.FromParsableString(guest))).Ignore();
 
     /// <summary>A new holder does not know who has been its predecessor's guest.</summary>
-    private void CallRoll(Roster roster, MonotonicTime now)
+    private void CallRoll(Roster roster, SiloView own)
     {
-        var answers = Task.WhenAll(ownership.Machine.OtherSilos(now)
-            .Where(silo => silo.Site == ownership.Machine.Self.Site && silo.Record.HasSubleases)
+        var answers = Task.WhenAll(own.Machine.OtherSilos(own.Now)
+            .Where(silo => silo.Site == ownership.Site && silo.Record.HasSubleases)
             .Select(silo => NudgeAsync(roster, all => all.At(silo.Silo))));
         CompleteAsync().Ignore();
 
         async Task CompleteAsync()
         {
             await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            lock (ownership.Gate) roster.HasHeardAll = true;
+            ownership.Change(_ => roster.HasHeardAll = true);
         }
     }
 
     /// <summary>Outside the lock, and no part of the call that has caused the step.</summary>
     private Task NudgeAsync(Roster roster, Func<SiloServices<IGuestService>, IGuestService> guest)
     {
-        var self = ownership.Machine.Self.Silo;
         using (ExecutionContext.SuppressFlow())
-            return Task.Run(() => guest(silos.Value).NudgeAsync(roster.Holder.Group, self, roster.Holder.Epoch.Value));
+            return Task.Run(() => guest(silos.Value).NudgeAsync(roster.Holder.Group, ownership.Silo, roster.Holder.Epoch.Value));
     }
 
     /// <summary>

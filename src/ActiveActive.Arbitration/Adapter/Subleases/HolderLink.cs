@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 /// This silo as a guest: renews its subleases, with one message for each holder, and sends its grains' requests. Thread-safe.
 /// </summary>
 internal sealed partial class HolderLink(
-    IOwnershipSteps ownership, GroupLocator locator, IReadOnlyList<GroupSublease> subleases, Lazy<SiloServices<IGuestService>> silos,
+    IOwnership ownership, GroupLocator locator, IReadOnlyList<GroupSublease> subleases, Lazy<SiloServices<IGuestService>> silos,
     ILogger logger) : IThreadPoolWorkItem
 {
     private readonly string _nonce = RandomNumberGenerator.GetHexString(16, lowercase: true);
@@ -17,22 +17,15 @@ internal sealed partial class HolderLink(
     private bool _isQueued;
 
     /// <summary>How many holders have yet to hear that this silo runs none of their grains.</summary>
-    public int Occupied
-    {
-        get
-        {
-            lock (ownership.Gate)
-                return subleases.Count(sublease => sublease.Machine is { IsVacant: false, Own: null, Location: not null });
-        }
-    }
+    public int Occupied =>
+        ownership.Read(_ => subleases.Count(sublease => sublease.Machine is { IsVacant: false, Own: null, Location: not null }));
 
     /// <summary>See <see cref="RecordRequest.WriteId"/>.</summary>
     public OperationId NextWriteId() => OperationId.Parse($"{RecordRequest.WriteIdPrefix}{_nonce}{Interlocked.Increment(ref _writes):x}");
 
-    /// <summary>Under the lock.</summary>
-    public void OnFollowed(GroupSublease sublease, MonotonicTime now)
+    public void OnFollowed(GroupSublease sublease, SiloView silo)
     {
-        if (_isQueued || !sublease.Machine.IsDue(now)) return;
+        if (_isQueued || !sublease.Machine.IsDue(silo.Now)) return;
         _isQueued = true;
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
@@ -45,8 +38,7 @@ internal sealed partial class HolderLink(
         while (true)
         {
             var changed = sublease.Changed;
-            lock (ownership.Gate)
-                if (sublease.Machine.HasReached(new(hold.Epoch))) return;
+            if (ownership.Read(_ => sublease.Machine.HasReached(new(hold.Epoch)))) return;
             await changed.ConfigureAwait(false);
         }
     }
@@ -76,15 +68,12 @@ internal sealed partial class HolderLink(
 
     void IThreadPoolWorkItem.Execute()
     {
-        ILookup<string, Renewal> due;
-        lock (ownership.Gate)
+        var due = ownership.Change(silo =>
         {
-            var now = ownership.Now;
-            due = subleases.Select(sublease => sublease.Machine).Where(machine => machine.IsDue(now))
-                .ToLookup(machine => machine.Location!.Holder!.Silo, machine => machine.Renew(now));
             _isQueued = false;
-        }
-
+            return subleases.Select(sublease => sublease.Machine).Where(machine => machine.IsDue(silo.Now))
+                .ToLookup(machine => machine.Location!.Holder!.Silo, machine => machine.Renew(silo.Now));
+        });
         foreach (var holder in due) RenewAsync(holder.Key, [.. holder]).Ignore();
     }
 

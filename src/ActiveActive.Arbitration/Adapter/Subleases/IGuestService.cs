@@ -35,17 +35,19 @@ internal sealed record GuestRequest(
     [property: Id(0)] GroupId Group, [property: Id(1)] Booking From, [property: Id(2)] bool Resumes,
     [property: Id(3)] RecordRequest Request);
 
-internal sealed class GuestService(GrainId id, Silo silo, ILoggerFactory loggers, StrongStateRuntime runtime)
+internal sealed class GuestService(
+    GrainId id, Silo silo, ILoggerFactory loggers, ISiloContext engine, GuestDesk guests, GracefulStop stop,
+    HolderLink holders, Lulls lulls)
     : GrainService(id, silo, loggers), IGuestService
 {
-    public Task<Grant?[]> RenewAsync(SiloAddress guest, Renewal[] renewals) => Task.FromResult(runtime.Guests.Renew(guest, renewals));
+    public Task<Grant?[]> RenewAsync(SiloAddress guest, Renewal[] renewals) => Task.FromResult(guests.Renew(guest, renewals));
 
     public async Task<(RecordAnswer? Answer, string? StoredETag)> RunAsync(GuestRequest request)
     {
-        using var passing = runtime.Stop.Pass();
+        using var passing = stop.Pass();
         try
         {
-            return (await runtime.Guests.RunAsync(request), null);
+            return (await guests.RunAsync(request), null);
         }
         catch (InconsistentStateException stale)
         {
@@ -59,9 +61,9 @@ internal sealed class GuestService(GrainId id, Silo silo, ILoggerFactory loggers
     }
 
     public Task NudgeAsync(GroupId group, string holder, long epoch) =>
-        runtime.Holders.OnNudgeAsync(new(group, runtime.Site, holder, epoch));
+        holders.OnNudgeAsync(new(group, engine.Site, holder, epoch));
 
-    public Task<Obstacle?> FindLullAsync(LullRequest request) => runtime.Lulls.FindAsGuestAsync(request);
+    public Task<Obstacle?> FindLullAsync(LullRequest request) => lulls.FindAsGuestAsync(request);
 }
 
 /// <summary>Reaches a service in the silos of this site, by the names that the arbiter has.</summary>

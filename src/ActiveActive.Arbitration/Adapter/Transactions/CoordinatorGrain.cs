@@ -6,14 +6,14 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Puts a <see cref="Coordinator"/> where its ledger is owned, in whichever site.</summary>
 [GrainType(Coordinators.GrainType)]
-internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<TransactionLedger> ledger, StrongStateRuntime runtime)
+internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<TransactionLedger> ledger, IStateHost engine)
     : Grain, ICoordinatorGrain, IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
     private Coordinator Coordinator => field ??= new(
         int.Parse(this.GetPrimaryKeyString(), CultureInfo.InvariantCulture), ledger,
-        ((StrongStateFacet<TransactionLedger>)ledger).RecallAsync<CommitRecord>, runtime.Engine.Transactions.Coordinators, _ending.Token);
+        ((StrongStateFacet<TransactionLedger>)ledger).RecallAsync<CommitRecord>, engine.Transactions.Coordinators, _ending.Token);
 
     /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
@@ -30,7 +30,7 @@ internal sealed class CoordinatorGrain([StrongState("ledger")] IStrongState<Tran
     {
         if (request.States is [var first, ..])
             DataLimit.TransactionStates.Report(
-                runtime.Engine.Metrics.Limits, request.States.Length, runtime.Engine.Options.MaxTransactionStates, first.Address);
+                engine.Metrics.Limits, request.States.Length, engine.Options.MaxTransactionStates, first.Address);
         return Coordinator.CommitAsync(request);
     }
 

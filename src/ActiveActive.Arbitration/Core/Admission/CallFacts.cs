@@ -13,6 +13,9 @@ internal readonly record struct CallFacts(GrainId Grain, Caller Caller)
     /// <summary>When the work began whose turn or locks may last until it is answered, in ticks of UTC; null if there is none.</summary>
     public long? WorkBegan { get; init; }
 
+    /// <summary>Whether a leaving grain of this silo waits for a call from before its departure, of which this may be a part.</summary>
+    public bool MayBeEarlier { get; init; }
+
     /// <summary>Whether it goes to a transaction's coordinator or participant.</summary>
     public bool IsOfProtocol { get; init; }
 

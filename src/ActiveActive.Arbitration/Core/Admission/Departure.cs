@@ -22,6 +22,7 @@ internal sealed class Departure
 
     private readonly IReadOnlyList<GroupAdmission> _groups;
     private readonly TimeSpan _patience;
+    private readonly MonotonicTime _beganAt;
     private readonly Dictionary<GrainId, (MonotonicTime? KeptSince, bool IsForStuck)> _wanted = [];
     private readonly HashSet<GrainId> _everStuck = [];
     private HashSet<GrainId> _waiting = [];
@@ -45,7 +46,7 @@ internal sealed class Departure
     public Departure(IReadOnlyList<GroupAdmission> groups, long since, MonotonicTime now, TimeSpan patience)
     {
         (_groups, Since, _advancedAt, _nextStuckLook, _patience) = (groups, since, now, now + StuckAfter, patience);
-        _lookedAt = now;
+        _lookedAt = _beganAt = now;
         foreach (var group in groups)
         {
             group.Departure = this;
@@ -171,7 +172,8 @@ internal sealed class Departure
 
     private bool IsEarlier(in CallFacts call) => call.IsOfProtocol || call.WorkBegan < Since;
 
-    private bool Needs(in CallFacts call) => IsEarlier(call)
+    /// <summary>What only may be earlier is served until stuck grains can be told. A slow call must not keep other groups open.</summary>
+    private bool Needs(in CallFacts call) => IsEarlier(call) || (call.MayBeEarlier && _lookedAt - _beganAt < 2 * StuckAfter)
         || (call.WorkBegan is not null && (_openExcept?.Contains(call.Grain) == false || _wanted.GetValueOrDefault(call.Grain).IsForStuck));
 
     private DepartureStep Seal(MonotonicTime now, DepartureStep step)

@@ -18,6 +18,9 @@ internal struct BodyReader(ReadOnlyMemory<byte> bytes)
 
     public int Short() => BinaryPrimitives.ReadUInt16LittleEndian(Take(2));
 
+    public int Size() =>
+        BinaryPrimitives.ReadInt32LittleEndian(Take(4)) is >= 0 and var size ? size : throw new FormatException("a size is negative.");
+
     public long Long() => BinaryPrimitives.ReadInt64LittleEndian(Take(8));
 
     public bool Flag() => Byte() switch { 0 => false, 1 => true, var other => throw new FormatException($"{other} is no flag.") };

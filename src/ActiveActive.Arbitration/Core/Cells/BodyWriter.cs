@@ -16,6 +16,10 @@ internal ref struct BodyWriter(Span<byte> bytes)
 
     public void Short(int value) => BinaryPrimitives.WriteUInt16LittleEndian(Take(sizeof(ushort)), checked((ushort)value));
 
+    public void Size(int value) => BinaryPrimitives.WriteInt32LittleEndian(Take(sizeof(int)), value);
+
+    public void Long(long value) => BinaryPrimitives.WriteInt64LittleEndian(Take(sizeof(long)), value);
+
     public void Key(UInt128 key) => BinaryPrimitives.WriteUInt128LittleEndian(Take(16), key);
 
     /// <summary>Without its length.</summary>
@@ -30,9 +34,11 @@ internal ref struct BodyWriter(Span<byte> bytes)
 
     public void Bytes(ReadOnlySpan<byte> value)
     {
-        BinaryPrimitives.WriteInt32LittleEndian(Take(sizeof(int)), value.Length);
-        value.CopyTo(Take(value.Length));
+        Size(value.Length);
+        Raw(value);
     }
+
+    public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Take(value.Length));
 
     private Span<byte> Take(int length)
     {

@@ -10,8 +10,8 @@ using ActiveActive.Store;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// What one entry of a group's log means: a cell's state after a batch of operations, and the results to remember. Read by the store's
-/// script too, which moves it into the cell when the log is trimmed.
+/// What one entry of a group's log means: a cell's state after a batch of operations, and the results to remember. A trim moves
+/// it into the cell.
 /// </summary>
 /// <param name="Cell">Name of the cell: grain and state.</param>
 /// <param name="Results">Results to keep in the cell.</param>
@@ -42,6 +42,23 @@ public sealed record CommitBody(
 
     /// <summary>Whether it is a <see cref="Heartbeat"/>. Releases that would not wait for its lease cannot decode it.</summary>
     internal bool IsHeartbeat { get; init; }
+
+    /// <summary>What the whole <see cref="State"/> is known to have of the cell's last one. Not stored.</summary>
+    internal CommonRuns.Run Kept { get; init; }
+
+    /// <summary>How many bytes of its encoding come before the first result.</summary>
+    internal int BytesBeforeResults => 1 + (Term?.Length ?? 0) + BodyWriter.SizeOf(Cell) + sizeof(ushort);
+
+    /// <summary>How many follow the state.</summary>
+    internal int BytesAfterState
+    {
+        get
+        {
+            var size = (IsHeartbeat ? 1 : 0) + (Term is null ? 0 : sizeof(ushort));
+            for (var i = 0; i < Records.Count; i++) size += StoredRecord.KeyBytes + sizeof(int) + Records[i].Value.Length;
+            return size;
+        }
+    }
 
     internal static string TermOf(Epoch epoch, string nonce) => XxHash3
         .HashToUInt64(Encoding.UTF8.GetBytes(nonce), epoch.Value).ToString("x16", CultureInfo.InvariantCulture)[..TermBytes];
@@ -113,13 +130,10 @@ public sealed record CommitBody(
 
     private int Measure()
     {
-        const int Short = sizeof(ushort);
-        var size = 1 + BodyWriter.SizeOf(Cell) + Short + Short + sizeof(int) + State.Length + (IsHeartbeat ? 1 : 0);
-        if (Term is not null) size += Term.Length + 1 + Short;
+        var size = BytesBeforeResults + sizeof(ushort) + (Term is null ? 0 : 1) + sizeof(int) + State.Length + BytesAfterState;
         for (var i = 0; i < Results.Count; i++)
             size += BodyWriter.SizeOf(Results[i].Operation.Value) + sizeof(int) + Results[i].Record.Length;
         for (var i = 0; i < Forgotten.Count; i++) size += BodyWriter.SizeOf(Forgotten[i].Value);
-        for (var i = 0; i < Records.Count; i++) size += StoredRecord.KeyBytes + sizeof(int) + Records[i].Value.Length;
         return size;
     }
 }

@@ -22,7 +22,7 @@ public sealed partial class GroupHolder
     private readonly List<HolderOutput> _output = [];
     private IReadOnlyList<InSyncMember> _recorded;
     private IReadOnlyList<IReadOnlyList<InSyncMember>> _doubts = [];
-    private InSyncMember[] _required;
+    private volatile InSyncMember[] _required;
     private long _base;
     private long _recovered;
     private long _found;

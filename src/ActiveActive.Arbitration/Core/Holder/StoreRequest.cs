@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using ActiveActive.Arbitration;
 
 namespace ActiveActive.Protocol.Ownership;
 
@@ -41,6 +42,9 @@ public sealed record StoreRequest(long Id, StoreRequestKind Kind, Epoch Epoch, s
     /// <summary>For an install in format 2, the copy that it completes; filled in by the executor.</summary>
     [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
     public CopyCompletion? Completion { get; init; }
+
+    /// <summary>For a trim, what the holder expects it to do. A store need not follow it, and must not if it does not fit.</summary>
+    internal TrimPlan? Plan { get; init; }
 
     /// <summary>Applies the request to a log.</summary>
     public LogReply ApplyTo(GroupLog log) => Kind switch

@@ -1,3 +1,5 @@
+using ActiveActive.Store;
+
 namespace ActiveActive.Arbitration;
 
 /// <summary>
@@ -12,8 +14,11 @@ internal sealed record LogHead(long Start, LogPage Tail)
     /// <inheritdoc cref="LogPage.Format"/>
     public const byte Format = 3;
 
-    /// <summary>Every append encodes the tail again, and every page costs a write and a read.</summary>
+    /// <summary>Every append copies the tail, and every page costs a write and a read.</summary>
     public const int PageBytes = 8 << 10;
+
+    /// <summary>All but the note and the entries.</summary>
+    private const int FieldBytes = 1 + (5 * sizeof(long)) + sizeof(int) + 1 + sizeof(long) + sizeof(int);
 
     /// <summary>The pages from here to <see cref="FirstPage"/> are dropped, but may still be stored.</summary>
     public long Swept { get; init; }
@@ -45,8 +50,29 @@ internal sealed record LogHead(long Start, LogPage Tail)
             : new(start, tail) { Swept = swept, FirstPage = first, NextPage = next, BytesInPages = size, Note = note };
     }
 
-    public byte[] Encode() => Tail.WriteTo(new FieldWriter(capacity: (int)Tail.Bytes + Note.Length + 128)
-        .Byte(Format).Long(Start).Long(Swept).Long(FirstPage).Long(NextPage).Long(BytesInPages).Bytes(Note)).ToArray();
+    public byte[] Encode() => EncodeAfter(this, [], out _);
+
+    /// <summary>Takes over the entries that an earlier head's stored form has, if they are still in the tail.</summary>
+    /// <param name="before">The head that this was made of.</param>
+    /// <param name="stored">Its stored form, or nothing.</param>
+    /// <param name="kept">What the two have in common.</param>
+    public byte[] EncodeAfter(LogHead before, ReadOnlySpan<byte> stored, out CommonRuns.Run kept)
+    {
+        var bytes = new byte[FieldBytes + Note.Length + Tail.Bytes];
+        var writer = new BodyWriter(bytes);
+        writer.Byte(Format);
+        foreach (var number in (ReadOnlySpan<long>)[Start, Swept, FirstPage, NextPage, BytesInPages]) writer.Long(number);
+        writer.Bytes(Note.Span);
+        writer.Byte(LogPage.Format);
+        writer.Long(Tail.Start);
+        writer.Size(Tail.Entries.Count);
+        var (count, length) = !stored.IsEmpty && Tail.Start == before.Tail.Start && End >= before.End
+            ? (before.Tail.Entries.Count, (int)before.Tail.Bytes) : (0, 0);
+        kept = new(stored.Length - length, writer.Written, length);
+        writer.Raw(stored[kept.From..]);
+        for (var i = count; i < Tail.Entries.Count; i++) writer.Bytes(Tail.Entries[i].Span);
+        return bytes;
+    }
 
     /// <returns>The next head, and the pages from <see cref="NextPage"/> on that must be stored before it.</returns>
     public (LogHead Head, IReadOnlyList<LogPage> Pages) Append(IEnumerable<ReadOnlyMemory<byte>> entries)
@@ -58,12 +84,12 @@ internal sealed record LogHead(long Start, LogPage Tail)
         {
             tail.Add(entry);
             if ((size += LogPage.SizeOf(entry)) < PageBytes) continue;
-            pages.Add(new(start, tail));
+            pages.Add(new(start, tail, size));
             (start, tail, size) = (start + tail.Count, [], 0);
         }
 
         var inPages = BytesInPages + pages.Sum(page => page.Bytes);
-        return (this with { Tail = new(start, tail), NextPage = NextPage + pages.Count, BytesInPages = inPages }, pages);
+        return (this with { Tail = new(start, tail, size), NextPage = NextPage + pages.Count, BytesInPages = inPages }, pages);
     }
 
     /// <summary>Drops the oldest page, or the tail if there is none.</summary>

@@ -3,18 +3,21 @@ namespace ActiveActive.Arbitration;
 /// <summary>Consecutive entries of a log.</summary>
 /// <param name="Start">The position of the first.</param>
 /// <param name="Entries">The entries.</param>
+/// <param name="Bytes">Their <see cref="SizeOf"/> together.</param>
 /// <remarks>Little-endian: <see cref="Format"/>, the position, the number of entries, and each with its length.</remarks>
-internal sealed record LogPage(long Start, IReadOnlyList<ReadOnlyMemory<byte>> Entries)
+internal sealed record LogPage(long Start, IReadOnlyList<ReadOnlyMemory<byte>> Entries, long Bytes)
 {
     /// <summary>Differs from the first byte of every state, so that neither is read as the other.</summary>
     public const byte Format = 4;
+
+    public LogPage(long start, IReadOnlyList<ReadOnlyMemory<byte>> entries) : this(start, entries, entries.Sum(SizeOf))
+    {
+    }
 
     public long End => Start + Entries.Count;
 
     /// <summary>Whether it stands for unused positions before <see cref="End"/>. Such a page is not stored.</summary>
     public bool IsGap { get; init; }
-
-    public long Bytes { get; } = Entries.Sum(SizeOf);
 
     public ReadOnlyMemory<byte> this[long position] => Entries[(int)(position - Start)];
 
@@ -33,7 +36,9 @@ internal sealed record LogPage(long Start, IReadOnlyList<ReadOnlyMemory<byte>> E
 
     public bool Has(long position) => Start <= position && position < End;
 
-    public byte[] Encode() => WriteTo(new()).ToArray();
-
-    public FieldWriter WriteTo(FieldWriter writer) => writer.Byte(Format).Long(Start).Each(Entries, writer.Bytes);
+    public byte[] Encode()
+    {
+        var writer = new FieldWriter(capacity: (int)Bytes + 32);
+        return writer.Byte(Format).Long(Start).Each(Entries, writer.Bytes).ToArray();
+    }
 }

@@ -2,27 +2,24 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>Runs a cell's operations on its committed state, and makes one log entry of them. Used by the cell's pump only.</summary>
-internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results, IStrongStateCodec codec, OwnershipEngine engine)
-    where T : class, new()
+/// <summary>Applies a cell's operations to its committed state, and makes one log entry of them. Used by the cell's pump only.</summary>
+internal sealed class CellBatch(StrongCell cell, RememberedResults results, IOwnership engine)
 {
     /// <summary>Results of one batch; with the state it has to fit into an entry.</summary>
     private const int MaxBatchResultBytes = 32 << 10;
 
-    private readonly Dictionary<OperationId, StoredResult> _new = [];
-    private readonly RememberedResults.Expiry _expiry = results.Expire(engine.Clock.GetUtcNow() - engine.Options.ResultRetention);
     private readonly int? _mostInCell = engine.Format.MaxResultsInCell;
+    private readonly int _mostBytes = engine.Format.MaxStateBytes;
+    private Dictionary<OperationId, StoredResult>? _new;
+    private RememberedResults.Expiry? _expiry;
 
     /// <summary>The state so far; null while only <see cref="Shared"/> has it.</summary>
     private ReadOnlyMemory<byte>? _encoded = cell.Committed;
-
-    /// <summary>The encoded initial value of a state that was never written. Ending with it is no change.</summary>
-    private byte[]? _initial;
-
-    private bool _hasChanged;
-    private bool _isDue;
+    private CellOperation? _lastPut;
     private bool _isEnvelopeDue;
     private int _bytes;
+
+    public StrongCell Cell => cell;
 
     /// <summary>The record key of each operation id in the batch; null if it has none.</summary>
     public required Dictionary<OperationId, UInt128>? Keys { private get; init; }
@@ -33,128 +30,121 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
     /// <summary>The cell's, so far.</summary>
     public required Envelope Envelope { get; set; }
 
-    /// <summary>Whether the application has had no part in the entry, which must then keep the state's ETag.</summary>
-    public bool OnlyTidies => !_hasChanged;
+    /// <summary>The stored form of the state so far.</summary>
+    /// <exception cref="StateNotKeptException">What an operation has returned would not round-trip unchanged.</exception>
+    public ReadOnlyMemory<byte> State => _encoded ??= cell.Encode(Shared!);
 
-    public List<Action> Answers { get; } = [];
+    /// <summary>The state so far as an object that nobody changes; null if there is none.</summary>
+    public object? Shared { get; set; }
+
+    /// <summary>Whether there is no state so far.</summary>
+    public bool IsBlank => _encoded is { IsEmpty: true };
+
+    /// <summary>The encoded initial value of a state that was never written. Ending with it is no change.</summary>
+    public byte[]? Initial { get; set; }
+
+    /// <summary>False if the application has had no part in the entry, which must then keep the state's ETag.</summary>
+    public bool HasChanged { get; private set; }
 
     /// <summary>The first operation with an id that took effect, or else the last write of a guest; it names the entry.</summary>
-    public OperationId FirstApplied => _new.Count == 0 ? WriteId : _new.Keys.First();
-
-    public int Taken { get; private set; }
+    public OperationId FirstApplied => _new is null ? _lastPut?.WriteId ?? default : _new.Keys.First();
 
     /// <summary>Whether an operation was refused because the cell remembers too many results.</summary>
     public bool IsOutOfRoom { get; private set; }
 
     /// <summary>Whether further operations should go into the next entry.</summary>
-    public bool IsFull => _bytes + _expiry.Bytes >= MaxBatchResultBytes;
+    public bool IsFull => _bytes + (_expiry?.Bytes ?? 0) >= MaxBatchResultBytes;
 
-    /// <summary>The state so far as an object that nobody changes; null if there is none.</summary>
-    public T? Shared { get; private set; }
+    /// <summary>What has to be committed, after <see cref="Finish"/>; null when nothing has.</summary>
+    public CommitBody? Body { get; private set; }
 
-    private OperationId WriteId { get; set; }
+    private RememberedResults.Expiry Expiry => _expiry ??= results.Expire(engine.Clock.GetUtcNow() - engine.Options.ResultRetention);
 
-    /// <exception cref="StateNotKeptException">The state that an earlier operation has returned would not round-trip unchanged.</exception>
-    public void Take(StrongOperation<T> operation)
+    private int NewResults => _new?.Count ?? 0;
+
+    /// <exception cref="StateNotKeptException">See <see cref="State"/>.</exception>
+    public void Take(CellOperation operation) => operation.Outcome = Known(operation.Id) is { } known ? (null, known.Result)
+        : operation.Envelope.Receipts is [_, ..] receipts && receipts.Any(Envelope.Has) ? (EventAppliedException.In(cell.Name), null)
+        : (Refuse(operation) ?? operation.Apply(this), default(ReadOnlyMemory<byte>?));
+
+    /// <summary>Replaces the stored form. That is written even if it is the same.</summary>
+    /// <returns>Why it cannot be kept.</returns>
+    public Exception? Put(ReadOnlyMemory<byte> state, CellOperation operation, byte[]? result = null)
     {
-        Taken++;
-        if (Known(operation.Id) is { } known)
-        {
-            Answers.Add(() => operation.Complete(known.Result, codec));
-            return;
-        }
-
-        _isEnvelopeDue |= operation.IsTidying && (Envelope.HasUnstamped || Envelope.Events.Length != cell.Envelope.Events.Length);
-        var refusal = operation.IsTidying ? null
-            : operation.Envelope.Receipts is [_, ..] receipts && receipts.Any(Envelope.Has) ? EventAppliedException.In(cell.Name)
-            : Refuse(operation) ?? (operation.Stores is { } store ? Store(store, operation) : Run(operation));
-        Answers.Add(refusal is null ? operation.Complete : () => operation.Fail(refusal));
+        if (TooLarge(state) is { } refusal) return refusal;
+        (_encoded, Shared, _lastPut) = (state, null, operation);
+        OnChanged(operation.Id, result, operation.Envelope);
+        return null;
     }
 
-    /// <summary>Encodes what has to be committed; null when nothing has.</summary>
+    /// <summary>Takes what a function has returned, and has published. A shared state is encoded only when that is needed.</summary>
+    /// <returns>Why it cannot be kept.</returns>
+    public Exception? Change(object state, bool isShared, CellOperation operation, byte[]? result)
+    {
+        if (isShared) (_encoded, Shared) = (null, state);
+        else if (Keep(state) is { } refusal) return refusal;
+        OnChanged(operation.Id, result, operation.Envelope.With(ChangeEvents.Published));
+        return null;
+    }
+
+    /// <summary>Has the envelope written if its events have to be stamped, or some have been passed on.</summary>
+    public Exception? Tidy()
+    {
+        _isEnvelopeDue |= Envelope.HasUnstamped || Envelope.Events.Length != cell.Envelope.Events.Length;
+        return null;
+    }
+
+    public StrongStateTooLargeException? RefuseResult(CellOperation operation, byte[]? result)
+    {
+        var (bytes, most) = (result?.Length ?? 0, engine.Options.MaxResultBytes);
+        Report(DataLimit.Result, bytes, most);
+        return bytes <= most
+            ? null : new($"the result of operation '{operation.Id}' has {bytes} bytes and {most} are allowed (Strong:MaxResultBytes).");
+    }
+
+    /// <summary>Makes the <see cref="Body"/>.</summary>
     /// <exception cref="StateNotKeptException">The state would not round-trip unchanged.</exception>
     /// <exception cref="StrongStateTooLargeException">It is too large.</exception>
-    public void Finish(out CommitBody? body)
+    public void Finish()
     {
-        body = null;
-        var isDue = _isDue || _isEnvelopeDue || _new.Count > 0 || cell.IsStoredAsPrepared;
-        if (!_hasChanged && !isDue) return;
-        var state = Encoded();
-        if (!_isDue && _initial is not null && state.Span.SequenceEqual(_initial)) state = cell.Committed;
-        if (!OnlyTidies && (TooLarge(state) ?? Overfull(state)) is { } refusal) throw refusal;
+        var isDue = _lastPut is not null || _isEnvelopeDue || _new is not null || cell.IsStoredAsPrepared;
+        if (!HasChanged && !isDue) return;
+        var state = State;
+        if (_lastPut is null && Initial is not null && state.Span.SequenceEqual(Initial)) state = cell.Committed;
+        if (HasChanged && (TooLarge(state) ?? Overfull(state)) is { } refusal) throw refusal;
         if (!isDue && state.Span.SequenceEqual(cell.Committed.Span)) return;
-        Report(DataLimit.StrongState, state.Length, engine.Format.MaxStateBytes);
-        body = new CommitBody(cell.Name, _mostInCell is null ? [] : [.. _new.Values], _expiry.Finish(), state)
+        Report(DataLimit.StrongState, state.Length, _mostBytes);
+        IReadOnlyList<StoredResult> inCell = _new is null || _mostInCell is null ? [] : [.. _new.Values];
+        Body = new(cell.Name, inCell, results.Count == 0 ? [] : Expiry.Finish(), state)
         {
-            Records = _mostInCell is null && Keys is not null
-                ? [.. _new.Values.Select(r => new StoredRecord(Keys[r.Operation], r.Record))] : [],
+            Kept = _lastPut?.Kept ?? default,
+            Records = _new is null || _mostInCell is not null
+                ? [] : [.. _new.Values.Select(result => new StoredRecord(Keys![result.Operation], result.Record))],
         };
     }
 
-    private Exception? Store(Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> store, StrongOperation<T> operation)
+    private void OnChanged(OperationId id, byte[]? result, Envelope added)
     {
-        ReadOnlyMemory<byte> next;
-        try
+        HasChanged = true;
+        if (result is not null)
         {
-            next = store(Encoded());
-        }
-        catch (Orleans.Storage.InconsistentStateException stale)
-        {
-            return stale;
+            (_new ??= []).Add(id, StoredResult.Create(id, engine.Clock.GetUtcNow(), result));
+            _bytes += result.Length + (_mostInCell is null ? 2 * StoredRecord.KeyBytes : 3 * id.Value.Length);
         }
 
-        if (TooLarge(next) is { } refusal) return refusal;
-        (_encoded, Shared, _hasChanged, _isDue) = (next, null, true, true);
-        WriteId = operation.WriteId;
-        if (!operation.Id.IsNone) Remember(operation.Id, codec.Encode(true));
-        Enclose(operation.Envelope);
-        return null;
-    }
-
-    /// <returns>Why what it returned cannot be kept. An operation that has thrown knows its answer itself.</returns>
-    private ActiveActiveException? Run(StrongOperation<T> operation)
-    {
-        if (_encoded is { IsEmpty: true }) _initial ??= StrongCell<T>.Encode(codec, cell.IsNew ? cell.Value : new T(), cell.Name);
-        // A copy is never used twice: the operation may have thrown halfway, or kept a part of it.
-        var before = operation.ChangesInPlace ? cell.Decode(Encoded() is { IsEmpty: false } stored ? stored : _initial)
-            : Shared ??= _hasChanged ? cell.Decode(Encoded()) : cell.Value;
-        using var events = new ChangeEvents(mayPublish: true);
-        if (operation.Run(before, codec) is not { } done) return null;
-        Report(DataLimit.Result, done.Result?.Length ?? 0, engine.Options.MaxResultBytes);
-        if (done.Result is { } result && result.Length > engine.Options.MaxResultBytes)
-            return new StrongStateTooLargeException(
-                $"the result of operation '{operation.Id}' has {result.Length} bytes and {engine.Options.MaxResultBytes} are "
-                + $"allowed (Strong:MaxResultBytes).");
-        if (!ReferenceEquals(done.State, before)) codec.Follow(before, done.State);
-        if (!operation.ChangesInPlace) (_encoded, Shared) = (null, done.State);
-        else if (Keep(done.State) is { } refusal) return refusal;
-        _hasChanged = true;
-        if (done.Result is { } remembered) Remember(operation.Id, remembered);
-        Enclose(operation.Envelope.With(ChangeEvents.Published));
-        return null;
-    }
-
-    private void Enclose(Envelope added)
-    {
         if (added.IsEmpty) return;
         (Envelope, _isEnvelopeDue) = (Envelope.With(added), true);
         _bytes += (int)Math.Min(added.EventBytes, MaxBatchResultBytes);
     }
 
     private ActiveActiveException? Overfull(ReadOnlyMemory<byte> state) =>
-        Envelope.IsEmpty ? null : Envelope.Exceeds(cell.Name, state.Length, engine.Format.MaxStateBytes, engine.Format.StateLimit);
+        Envelope.IsEmpty ? null : Envelope.Exceeds(cell.Name, state.Length, _mostBytes, engine.Format.StateLimit);
 
-    private void Remember(OperationId id, byte[] result)
-    {
-        _new.Add(id, StoredResult.Create(id, engine.Clock.GetUtcNow(), result));
-        _bytes += result.Length + (_mostInCell is null ? 2 * StoredRecord.KeyBytes : 3 * id.Value.Length);
-    }
-
-    private ActiveActiveException? Keep(T copy)
+    private ActiveActiveException? Keep(object copy)
     {
         try
         {
-            var next = StrongCell<T>.Encode(codec, copy, cell.Name);
+            var next = cell.Encode(copy);
             if (TooLarge(next) is { } refusal) return refusal;
             (_encoded, Shared) = (next, null);
             return null;
@@ -165,13 +155,11 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
         }
     }
 
-    private ReadOnlyMemory<byte> Encoded() => _encoded ??= StrongCell<T>.Encode(codec, Shared!, cell.Name);
-
     private StrongStateTooLargeException? TooLarge(ReadOnlyMemory<byte> state)
     {
-        if (state.Length <= engine.Format.MaxStateBytes) return null;
-        Report(DataLimit.StrongState, state.Length, engine.Format.MaxStateBytes);
-        return new($"{cell.Name} would have more than {engine.Format.MaxStateBytes} bytes ({engine.Format.StateLimit}).");
+        if (state.Length <= _mostBytes) return null;
+        Report(DataLimit.StrongState, state.Length, _mostBytes);
+        return new($"{cell.Name} would have more than {_mostBytes} bytes ({engine.Format.StateLimit}).");
     }
 
     private void Report(DataLimit limit, long used, long most) => limit.Report(engine.Metrics.Limits, used, most, cell.Name);
@@ -180,19 +168,20 @@ internal sealed class CellBatch<T>(StrongCell<T> cell, RememberedResults results
     {
         if (id.IsNone || Keys is null || Records is null) return null;
         if (Records.TryGetValue(Keys[id], out var record)) return new(id, record.Value);
-        return results.Find(id) ?? (_new.TryGetValue(id, out var known) ? known : null);
+        return results.Find(id) ?? (_new?.TryGetValue(id, out var known) == true ? known : null);
     }
 
-    private OverloadedException? Refuse(StrongOperation<T> operation)
+    private OverloadedException? Refuse(CellOperation operation)
     {
         if (operation.Id.IsNone || _mostInCell is not { } most) return null;
-        var needed = results.Room + _new.Count + 1;
+        var needed = results.Room + NewResults + 1;
+
         // Expired results are no reason to warn.
-        if (!_expiry.TryFree(needed + 1 - (int)DataLimit.NearFrom(most))) Report(DataLimit.Results, needed - _expiry.Room, most);
-        if (_expiry.TryFree(needed - most)) return null;
+        if (!Expiry.TryFree(needed + 1 - (int)DataLimit.NearFrom(most))) Report(DataLimit.Results, needed - Expiry.Room, most);
+        if (Expiry.TryFree(needed - most)) return null;
         IsOutOfRoom = true;
         return new OverloadedException(
-            $"{cell.Name} remembers {results.Count + _new.Count} results (Strong:MaxResultsPerState). There is no limit without that "
+            $"{cell.Name} remembers {results.Count + NewResults} results (Strong:MaxResultsPerState). There is no limit without that "
             + "setting, once every silo of every site has Strong:Format=2.",
             TimeSpan.FromMinutes(1));
     }

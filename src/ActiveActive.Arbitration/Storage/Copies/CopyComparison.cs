@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 /// Only pages that all stores have read at one position are compared. They come in the order of last changes, so what is written
 /// meanwhile comes again later: with the last page, everything is compared as of its position. No write waits for it.
 /// </remarks>
-internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup held, bool repairs, SiteId keep, ILogger logger)
+internal sealed partial class CopyComparison(IStateHost engine, HeldGroup held, bool repairs, SiteId keep, ILogger logger)
 {
     private const int Attempts = 20;
     private const int MostRemembered = 1_000;
@@ -30,9 +30,8 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
     public async Task<ComparedStep> RunAsync(long after, TimeSpan duration)
     {
         (_step.UpTo, _step.Sites) = (after, [.. _set.Select(member => member.Site.Value)]);
-        lock (engine.Gate)
-            (_step.Committed, _step.Behind) =
-                (held.Holder.Committed, [.. engine.Machine.Members.Select(site => site.Value).Except(_step.Sites)]);
+        _step.Committed = held.Tail.End;
+        _step.Behind = [.. engine.Read(silo => silo.Machine.Members.Select(site => site.Value).Except(_step.Sites).ToArray())];
         if (!engine.Format.IsTwo) return new() { Skipped = "it is in format 1, until every silo of every site has Strong:Format=2" };
         try
         {
@@ -118,12 +117,8 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
         foreach (var some in suspects.Chunk(JudgedAtOnce))
             await Task.WhenAll(some.Select(one => JudgeAsync(one, open))).ConfigureAwait(false);
         await CompareResultsAsync(pages, upTo, open).ConfigureAwait(false);
-        lock (engine.Gate)
-        {
-            if (_set.Length > 1) held.Names.OnPage(after, upTo, pages.SelectMany(page => page.Cells).Select(cell => cell.Name));
-            Remember(after, upTo, open);
-        }
-
+        if (_set.Length > 1) held.Tail.OnNames(after, upTo, pages.SelectMany(page => page.Cells));
+        Remember(after, upTo, open);
         (_step.UpTo, _step.IsLast) = (upTo, upTo >= pages[0].Source.Base);
         return true;
     }
@@ -138,7 +133,7 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
             LogDiffer(logger, open.Count, held.Group, first.Name, first.How);
         foreach (var (name, place) in held.Differing)
             if (place > after && place <= upTo)
-                held.Differing.Remove(name);
+                held.Differing.TryRemove(name, out _);
         foreach (var one in open.Take(MostRemembered - held.Differing.Count)) held.Differing[one.Name] = upTo;
         _step.Differing += open.Count;
         _step.Differences.AddRange(open.Take(ComparedStep.MostListed - _step.Differences.Count));
@@ -149,9 +144,7 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
     private async Task JudgeAsync(StoredCell[] listed, ConcurrentQueue<CopyDifference> open)
     {
         var (name, place) = (listed[0].Name, listed.Max(cell => cell.Place));
-        lock (engine.Gate)
-            if (held.TailOf(name).Any(entry => entry.Place > place && !entry.Body.IsPatch))
-                return; // the log replaces it everywhere
+        if (held.Tail.Of(name).Exists(entry => entry.Place > place && !entry.Body.IsPatch)) return; // the log replaces it everywhere
         StoredCell[] cells =
             [.. (await RequireAllAsync(read => read with { Names = [name] }).ConfigureAwait(false)).Select(one => one.Cells[0])];
         if (cells.All(cell => cell.IsDeleted) || cells.All(cell => cell.Place > place && AreSame(cells[0], cell))) return;
@@ -207,7 +200,7 @@ internal sealed partial class CopyComparison(OwnershipEngine engine, HeldGroup h
         {
             var keys = all.SelectMany(ResultsIn).GroupBy(record => record.Key)
                 .Where(copies => copies.Count(copy => copy.Value.Span.SequenceEqual(copies.First().Value.Span)) < _set.Length).ToArray();
-            lock (engine.Gate) return [.. keys.Select(copies => copies.Key).Where(key => !held.Results.IsInLog(key))];
+            return [.. keys.Select(copies => copies.Key).Where(key => !held.Results.IsInLog(key))];
         }
     }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Finds a state that the holder's own store has lost in another store of the in-sync set (S28). Thread-safe.</summary>
-internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger)
+internal sealed partial class OtherCopies(IOwnership engine, ILogger logger)
 {
     /// <summary>Each question pays for so many pages of names. So a group without new grains reads none.</summary>
     private const int PagesPerQuestion = 8;
@@ -20,7 +20,7 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
     private readonly ConcurrentDictionary<SiteId, MonotonicTime> _silentAt = new();
     private readonly ConcurrentDictionary<HeldGroup, bool> _learning = new();
 
-    private int OtherSites => engine.Machine.Members.Count(site => site != engine.Site);
+    private int OtherSites => engine.Read(silo => silo.Machine.Members.Count(site => site != engine.Site));
 
     /// <summary>Whether every other site's store is in the set of a hold, and can be reached.</summary>
     public bool ReachesAll(HeldGroup held) => Reachable(held, asksSilent: true).Length >= OtherSites;
@@ -33,9 +33,7 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
     /// </returns>
     public async ValueTask<(StoredCell? Cell, bool IsSure)> FindAsync(HeldGroup held, string name, bool asksSilent = false)
     {
-        lock (engine.Gate)
-            if (!engine.Format.IsTwo || !held.Names.MayExist(name))
-                return (null, true);
+        if (!engine.Format.IsTwo || !held.Tail.MayExist(name)) return (null, true);
         if (Reachable(held, asksSilent) is []) return (null, OtherSites == 0);
         var answers = 0;
         await _questions.EnterAsync(0, engine.Waiting).ConfigureAwait(false);
@@ -68,8 +66,7 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
 
     private async Task<StoredCell> ReadAsync(HeldGroup held, InSyncMember member, string name, TimeSpan limit)
     {
-        CopyRead read;
-        lock (engine.Gate) read = new(held.Group, held.Source, held.TailStart) { Names = [name] };
+        var read = new CopyRead(held.Group, held.Source, held.Tail.Start) { Names = [name] };
         for (var began = engine.Now; engine.Now - began < limit && !held.IsClosed;)
         {
             if (await engine.Stores.ReadAsync(member, read, limit).ConfigureAwait(false) is { } answer
@@ -83,27 +80,19 @@ internal sealed partial class OtherCopies(OwnershipEngine engine, ILogger logger
 
     private bool IsSilent(SiteId site) => _silentAt.TryGetValue(site, out var at) && engine.Now - at < SilentFor;
 
-    private InSyncMember[] Reachable(HeldGroup held, bool asksSilent)
-    {
-        InSyncMember[] set;
-        lock (engine.Gate) set = [.. held.Holder.Required];
-        return Array.FindAll(set, member => engine.Stores.IsConnected(member.Site) && (asksSilent || !IsSilent(member.Site)));
-    }
+    private InSyncMember[] Reachable(HeldGroup held, bool asksSilent) =>
+        [.. held.Holder.Required.Where(member => engine.Stores.IsConnected(member.Site) && (asksSilent || !IsSilent(member.Site)))];
 
     private async Task LearnAsync(HeldGroup held, InSyncMember member)
     {
         if (!_learning.TryAdd(held, true)) return;
         try
         {
-            for (var pages = 0; pages < PagesPerQuestion; pages++)
+            for (var pages = 0; pages < PagesPerQuestion && held.Tail.WantedNames() is { } after; pages++)
             {
-                CopyRead? read;
-                lock (engine.Gate)
-                    read = held.Names.WantsMore
-                        ? new(held.Group, held.Source, held.TailStart) { After = held.Names.Learned, OnlyNames = true } : null;
-                if (read is null || await engine.Stores.ReadAsync(member, read, LongestQuestion).ConfigureAwait(false) is not { } page)
-                    return;
-                lock (engine.Gate) held.Names.OnPage(read.After, page.UpTo, page.Cells.Select(cell => cell.Name));
+                var read = new CopyRead(held.Group, held.Source, held.Tail.Start) { After = after, OnlyNames = true };
+                if (await engine.Stores.ReadAsync(member, read, LongestQuestion).ConfigureAwait(false) is not { } page) return;
+                held.Tail.OnNames(after, page.UpTo, page.Cells);
                 if (page.IsLast) return;
             }
         }

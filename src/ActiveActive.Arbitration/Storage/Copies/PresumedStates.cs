@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 /// If the copy turns up before the first write, the group's grains start anew from it. Otherwise that write leaves a record, by which the
 /// store's rejoining knows to keep its copy under another name.
 /// </remarks>
-internal sealed partial class PresumedStates(OwnershipEngine engine, OtherCopies others, ILogger logger)
+internal sealed partial class PresumedStates(IStateHost engine, OtherCopies others, ILogger logger)
 {
     /// <summary>Follows the name of the state that a copy was kept of.</summary>
     public const string KeptSuffix = "#kept";
@@ -39,9 +39,7 @@ internal sealed partial class PresumedStates(OwnershipEngine engine, OtherCopies
                     + "is about to start from that copy.");
         }
 
-        KeyValuePair<SiteId, string>[] joiners;
-        long committed;
-        lock (engine.Gate) (joiners, committed) = ([.. held.Joiners], held.Holder.Committed);
+        var (joiners, committed) = (held.Joiners.ToArray(), held.Tail.End);
         // A store that is rejoining may get this entry from the log, and not in a copy.
         foreach (var (site, incarnation) in joiners.Where(joiner => engine.Stores.IsConnected(joiner.Key)))
             await KeepAsync(held, new(site, incarnation), new() { [body.Cell] = committed })
@@ -72,9 +70,8 @@ internal sealed partial class PresumedStates(OwnershipEngine engine, OtherCopies
         while (true)
         {
             await Task.Delay(LookEvery, engine.Clock, stopping).ConfigureAwait(false);
-            HeldGroup[] groups;
-            lock (engine.Gate) groups = [.. engine.Held.Values.Where(held => held.IsServing && held.Presumed.Count > 0)];
-            foreach (var held in groups.Where(others.ReachesAll))
+            var groups = engine.Read(silo => silo.Held.Values.ToArray());
+            foreach (var held in groups.Where(held => held is { IsServing: true, Cells.Presumed: not [] } && others.ReachesAll(held)))
                 if (!await CheckAllAsync(held).WaitAsync(stopping).ConfigureAwait(false))
                     await restart(held.Group).WaitAsync(stopping).ConfigureAwait(false);
         }
@@ -88,11 +85,9 @@ internal sealed partial class PresumedStates(OwnershipEngine engine, OtherCopies
     /// <returns>False if one is not new.</returns>
     private async Task<bool> CheckAllAsync(HeldGroup held)
     {
-        string[] names;
-        lock (engine.Gate) names = [.. held.Presumed];
         try
         {
-            foreach (var some in names.Chunk(AskedAtOnce))
+            foreach (var some in held.Cells.Presumed.Chunk(AskedAtOnce))
             {
                 var verdicts = await Task.WhenAll(some.Select(name => CheckAsync(held, name))).ConfigureAwait(false);
                 if (verdicts.Contains(false)) return false;
@@ -111,13 +106,10 @@ internal sealed partial class PresumedStates(OwnershipEngine engine, OtherCopies
     private async Task<bool?> CheckAsync(HeldGroup held, string name)
     {
         var (copy, isSure) = await others.FindAsync(held, name, asksSilent: true).ConfigureAwait(false);
-        lock (engine.Gate)
-        {
-            // It has been written meanwhile, so the copy may be that write.
-            if (!held.Presumed.Contains(name)) return true;
-            if (copy is null && isSure) held.Presumed.Remove(name);
-        }
 
+        // It has been written meanwhile, so the copy may be that write.
+        if (!held.Cells.IsPresumed(name)) return true;
+        if (copy is null && isSure) held.Cells.OnCertain(name);
         if (copy is not null) LogFound(logger, name, held.Group);
         return copy is not null ? false : isSure ? true : null;
     }

@@ -5,7 +5,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>
 /// Compares and repairs the copies of this silo's groups in the background, one page at a time and within a budget (S28).
 /// </summary>
-internal sealed partial class StrongScrub(OwnershipEngine engine, ILogger logger)
+internal sealed partial class StrongScrub(IStateHost engine, ILogger logger)
 {
     /// <summary>A record counts once more for every so many bytes.</summary>
     private const int BytesPerRecord = 4 << 10;
@@ -21,9 +21,8 @@ internal sealed partial class StrongScrub(OwnershipEngine engine, ILogger logger
         while (true)
         {
             await Task.Delay(Rest, engine.Clock, stopping).ConfigureAwait(false);
-            HeldGroup[] groups;
             // By nonce, so that silos which restart before a round is over do not always begin with the same groups.
-            lock (engine.Gate) groups = [.. engine.Held.Values.OrderBy(held => HashCode.Combine(held.Group, held.Source.Nonce))];
+            var groups = engine.Read(silo => silo.Held.Values.OrderBy(held => HashCode.Combine(held.Group, held.Source.Nonce)).ToArray());
             foreach (var held in engine.Options.ScrubStatesPerSecond > 0 && engine.Format.IsTwo ? groups : [])
                 await ScrubAsync(held, stopping).ConfigureAwait(false);
         }

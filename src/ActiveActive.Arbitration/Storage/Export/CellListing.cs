@@ -4,7 +4,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Lists the committed cells of a held group, in the order of their last changes.</summary>
 /// <remarks>Positions are the same at every holder, so a listing goes on after a handover. What changes meanwhile comes again.</remarks>
-internal sealed class CellListing(OwnershipEngine engine, HeldGroup held)
+internal sealed class CellListing(IStateHost engine, HeldGroup held)
 {
     private const int MostCells = 256;
     private const int MostBytes = 4 << 20;
@@ -15,19 +15,11 @@ internal sealed class CellListing(OwnershipEngine engine, HeldGroup held)
     {
         if (!engine.Format.IsTwo)
             throw new ConflictException("strong state is in format 1: run all sites together, with Strong:Format=2 in every silo.");
-        bool isInFlight;
-        lock (engine.Gate) isInFlight = held.Uncommitted > 0;
+        var isInFlight = engine.Read(_ => held.Uncommitted > 0);
         // A write that was let in before the pause may yet be acknowledged.
         if (isInFlight && engine.Export.IsOn) await CellWriter.CommitWithoutStateAsync(engine, held, []).ConfigureAwait(false);
 
-        var untrimmed = new Dictionary<string, long>(StringComparer.Ordinal);
-        long start;
-        lock (engine.Gate)
-        {
-            start = held.TailStart;
-            foreach (var (index, body) in held.TailAfter(start).Index()) untrimmed[body.Cell] = start + 1 + index;
-        }
-
+        var (start, untrimmed) = held.Tail.Places();
         return await (after < start ? ReadStoreAsync(after, untrimmed) : ReadTailAsync(after, untrimmed)).ConfigureAwait(false);
     }
 

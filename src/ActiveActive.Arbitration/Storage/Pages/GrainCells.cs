@@ -1,7 +1,7 @@
 namespace ActiveActive.Arbitration;
 
 /// <summary>The cells of one grain under a lease, by the names of states. Writes wait for room. Used by one thread at a time.</summary>
-internal sealed class GrainCells(OwnershipEngine engine, GrainId grain, GrainRecords kept)
+internal sealed class GrainCells(IStateHost engine, GrainId grain, GrainRecords kept)
 {
     private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(5);
 
@@ -24,8 +24,10 @@ internal sealed class GrainCells(OwnershipEngine engine, GrainId grain, GrainRec
     public Task<StateRecord> ReadAsync(string state) => kept.ReadAsync(StateRecord.CellOf(Grain, state));
 
     /// <returns>The new ETag.</returns>
-    public Task<string?> WriteAsync(string state, byte[] bytes, string? eTag, Envelope? envelope = null) =>
-        WithRoomAsync(() => kept.WriteAsync(StateRecord.CellOf(Grain, state), bytes, eTag, envelope));
+    public async Task<string?> WriteAsync(string state, byte[] bytes, string? eTag, Envelope? envelope = null) =>
+        (await RunAsync(RecordRequest.ToWrite(StateRecord.CellOf(Grain, state), bytes, eTag, envelope ?? Envelope.None))).ETagOf(bytes);
+
+    public Task<RecordAnswer> RunAsync(RecordRequest request) => WithRoomAsync(() => kept.RunAsync(request));
 
     /// <summary>Reads a cell that does not stay in memory.</summary>
     public async Task<ReadOnlyMemory<byte>> ReadAsideAsync(string state) =>
@@ -57,8 +59,8 @@ internal sealed class GrainCells(OwnershipEngine engine, GrainId grain, GrainRec
     public StateUnreadableException Unreadable(string state, string reason) =>
         new($"the state '{state}' of {Grain} cannot be read and is left as it is: {reason}");
 
-    private Task<RecordAnswer> AsideAsync(RecordVerb verb, string state, byte[] bytes) => WithRoomAsync(
-        () => kept.RunAsync(new(verb, StateRecord.CellOf(Grain, state)) { Bytes = bytes, ETag = StateRecord.AnyETag, IsAside = true }));
+    private Task<RecordAnswer> AsideAsync(RecordVerb verb, string state, byte[] bytes) =>
+        RunAsync(new(verb, StateRecord.CellOf(Grain, state)) { Bytes = bytes, ETag = StateRecord.AnyETag, IsAside = true });
 
     private async Task<T> WithRoomAsync<T>(Func<Task<T>> write)
     {

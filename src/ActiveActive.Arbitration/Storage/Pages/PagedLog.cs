@@ -11,7 +11,11 @@ internal sealed class PagedLog(GrainCells cells, string name)
     private const int DeletedAtOnce = 32;
 
     private readonly List<(long Number, LogPage Page)> _cached = [];
+    private readonly string _cell = StateRecord.CellOf(cells.Grain, name);
     private string? _eTag;
+
+    /// <summary>The stored form of <see cref="Head"/>; empty if the cell has another.</summary>
+    private ReadOnlyMemory<byte> _stored;
 
     /// <summary>As committed.</summary>
     public LogHead Head { get; private set; } = LogHead.EmptyAt(0);
@@ -31,6 +35,7 @@ internal sealed class PagedLog(GrainCells cells, string name)
         var record = await cells.ReadAsync(name);
         var isLog = record.Bytes.Span is [>= LogHead.Format, ..];
         (_eTag, Head) = (record.ETag, isLog ? cells.Decode(name, record.Bytes, LogHead.Decode) : LogHead.EmptyAt(start));
+        _stored = isLog ? record.Bytes : default;
         _cached.Clear();
         return isLog ? null : record;
     }
@@ -105,6 +110,7 @@ internal sealed class PagedLog(GrainCells cells, string name)
         var end = Head.NextPage;
         while (!(await cells.ReadAsideAsync(PageName(end))).IsEmpty) end++;
         while (end > Head.NextPage) await cells.WriteAsideAsync(PageName(--end), []);
+        _stored = default;
         _eTag = await cells.WriteAsync(name, mark, _eTag);
     }
 
@@ -112,8 +118,9 @@ internal sealed class PagedLog(GrainCells cells, string name)
 
     private async Task CommitAsync(LogHead next, Envelope? envelope = null)
     {
-        _eTag = await cells.WriteAsync(name, next.Encode(), _eTag, envelope);
-        Head = next;
+        var bytes = next.EncodeAfter(Head, _stored.Span, out var kept);
+        var answer = await cells.RunAsync(RecordRequest.ToWrite(_cell, bytes, _eTag, envelope ?? Envelope.None, kept));
+        (Head, _stored, _eTag) = (next, bytes, answer.ETagOf(bytes));
     }
 
     private async Task<LogPage?> ReadPageAsync(long number) =>

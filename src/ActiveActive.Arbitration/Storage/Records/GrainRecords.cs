@@ -16,14 +16,8 @@ internal abstract class GrainRecords : IStateRecords, IDisposable
     public async Task<StateRecord> SeedAsync(string cell, byte[] bytes) =>
         (await RunAsync(new(RecordVerb.Seed, cell) { Bytes = bytes })).Record;
 
-    public Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag) => WriteAsync(cell, bytes, eTag, envelope: null);
-
-    /// <summary>The same, with events or receipts.</summary>
-    public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag, Envelope? envelope)
-    {
-        var answer = await RunAsync(new(RecordVerb.Write, cell) { Bytes = bytes, ETag = eTag, Envelope = envelope ?? Envelope.None });
-        return answer.ETag ?? (answer.Record with { Bytes = bytes }).ETag;
-    }
+    public async Task<string?> WriteAsync(string cell, byte[] bytes, string? eTag) =>
+        (await RunAsync(RecordRequest.ToWrite(cell, bytes, eTag, Envelope.None))).ETagOf(bytes);
 
     public abstract void Dispose();
 

@@ -1,3 +1,5 @@
+using ActiveActive.Store;
+
 namespace ActiveActive.Arbitration;
 
 /// <summary>A read or write of one state, which its group's holder carries out for an activation in any silo of the site.</summary>
@@ -36,6 +38,10 @@ internal sealed record RecordRequest([property: Id(0)] RecordVerb Verb, [propert
     [Id(9)]
     public OperationId WriteId { get; init; }
 
+    /// <summary>See <see cref="CommitBody.Kept"/>. A holder in another silo finds it out.</summary>
+    [field: NonSerialized]
+    public CommonRuns.Run Kept { get; init; }
+
     public bool Writes => Verb is not (RecordVerb.Read or RecordVerb.Load);
 
     /// <summary>Whether a second copy is refused or changes nothing, even at a holder that does not find the first in its log.</summary>
@@ -48,6 +54,9 @@ internal sealed record RecordRequest([property: Id(0)] RecordVerb Verb, [propert
     private bool ReplacesOtherBytes => Replaces is { } digest
         ? digest != StateRecord.DigestOf(Bytes)
         : ETag != StateRecord.AnyETag && StateRecord.DigestIn(ETag) != StateRecord.DigestIn(new StateRecord(0, Bytes).ETag);
+
+    public static RecordRequest ToWrite(string cell, byte[] bytes, string? eTag, Envelope envelope, CommonRuns.Run kept = default) =>
+        new(RecordVerb.Write, cell) { Bytes = bytes, ETag = eTag, Envelope = envelope, Kept = kept };
 
     public static bool IsWriteId(OperationId operation) => operation.Value.StartsWith(WriteIdPrefix, StringComparison.Ordinal);
 }
@@ -84,5 +93,8 @@ internal sealed record RecordAnswer([property: Id(0)] StateRecord Record, [prope
 
     /// <summary>That of a write, if it was worked out in this silo.</summary>
     [field: NonSerialized]
-    public string? ETag { get; init; }
+    public string? ETag { private get; init; }
+
+    /// <summary>The ETag of the write that this answers.</summary>
+    public string? ETagOf(byte[] written) => ETag ?? (Record with { Bytes = written }).ETag;
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.IO.Hashing;
 using System.Security.Cryptography;
@@ -13,12 +14,22 @@ internal sealed record StateRecord([property: Id(0)] long Index, [property: Id(1
     /// <summary>The ETag that matches any record, as with Orleans' memory and Azure providers.</summary>
     public const string AnyETag = "*";
 
+    /// <summary>Making one takes longer than hashing a small state.</summary>
+    [ThreadStatic]
+    private static IncrementalHash? _hash;
+
     /// <summary>Null if there is no state.</summary>
     public string? ETag => StorageForms.HasState(Bytes.Span) ? ETagOf(Index, Bytes.Span) : null;
 
     /// <summary>The index, which is the same at every owner, and a digest: after a forced takeover an index may be used again.</summary>
-    public static string ETagOf(long index, ReadOnlySpan<byte> bytes) =>
-        string.Create(CultureInfo.InvariantCulture, $"{index}-{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 4))}");
+    public static string ETagOf(long index, ReadOnlySpan<byte> bytes)
+    {
+        Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
+        (_hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)).AppendData(bytes);
+        _hash.GetHashAndReset(digest);
+        var first = BinaryPrimitives.ReadUInt32BigEndian(digest);
+        return string.Create(CultureInfo.InvariantCulture, stackalloc char[32], $"{index}-{first:x8}");
+    }
 
     /// <summary>The part of an ETag that stands for the bytes; empty if there is no state.</summary>
     public static string DigestIn(string? eTag) => eTag?.Split('-')[^1] ?? "";

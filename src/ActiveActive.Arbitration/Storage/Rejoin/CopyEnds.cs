@@ -27,7 +27,7 @@ internal sealed class CopyEnds(
 
     public Task<ChangePage?> ReadChangesAsync(long after) => stores.OwnCells!.ReadChangesAsync(group, source, after, cancellationToken);
 
-    public Task<LogReply> AskJoinerAsync(StoreRequest request) => stores.CallAsync(site, group, request, deadline, cancellationToken);
+    public Task<LogReply> AskJoinerAsync(StoreRequest request) => stores.ExecuteAsync(site, group, request, cancellationToken, deadline);
 
     public Task<CellStanding?> AskJoinerAsync(string incarnation, CellRequest request) =>
         stores.ExecuteAsync(site, group, source with { Incarnation = incarnation }, request, deadline, cancellationToken);

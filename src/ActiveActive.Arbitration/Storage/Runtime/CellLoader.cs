@@ -6,10 +6,9 @@ using Orleans.Runtime;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Loads the cells of held groups and counts their users, so that each state has one <see cref="StrongCell"/> at a time. Thread-safe: it
-/// takes the engine's lock, under which a hold's log tail and cells change.
+/// Loads the cells of held groups: from the own store and the log's tail, or from another store if the own has lost one. Thread-safe.
 /// </summary>
-internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
+internal sealed partial class CellLoader(IStateHost engine, ILogger logger)
 {
     /// <summary>The longest name that an entry of the log can hold.</summary>
     private const int MaxNameBytes = ushort.MaxValue;
@@ -25,23 +24,23 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     /// applied.</exception>
     public async Task<StrongCell<T>> AttachAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
     {
-        if (name.Length > MaxNameBytes / 3 && Encoding.UTF8.GetByteCount(name) is > MaxNameBytes and var bytes)
-            throw new InvalidRequestException(
-                "key", $"the id of a grain with strong state and the state's name have {bytes} bytes, and {MaxNameBytes} are allowed.");
-        StrongCell<T>? cell = null;
+        var cell = await AttachAsync(group, name, (held, stored) => new StrongCell<T>(held, engine, codec, stored)).ConfigureAwait(false);
         try
         {
-            cell = await FindCellAsync<T>(group, name, codec).ConfigureAwait(false);
             _ = cell.Value;
             if (cell.ParticipantIfAny?.Prepared is { } prepared) cell.Decode(Envelope.Open(prepared.After).State);
             return cell;
         }
         catch (FormatException error)
         {
-            if (cell is not null) Detach(cell);
+            cell.Release();
             throw Unreadable(group, name, error);
         }
     }
+
+    /// <summary>The same for a cell of which only the bytes are used.</summary>
+    public Task<StrongCell> AttachAsync(GroupId group, string name) =>
+        AttachAsync(group, name, (held, stored) => new StrongCell(held, engine, stored));
 
     public StateUnreadableException Unreadable(GroupId group, string name, FormatException error)
     {
@@ -77,106 +76,98 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     }
 
     /// <summary>Reads a cell without keeping it. It has at least what was committed before the call.</summary>
-    public async Task<StoredCell> PeekAsync(HeldGroup held, string name)
-    {
-        List<(long, CommitBody)> tail;
-        lock (engine.Gate) tail = [.. held.TailOf(name)];
-        return (await ReadAsync(held, name, tail, from: null).ConfigureAwait(false)).Cell;
-    }
+    public async Task<StoredCell> PeekAsync(HeldGroup held, string name) =>
+        (await ReadAsync(held, name, from: null).ConfigureAwait(false)).Cell;
 
     /// <summary>Writes a cell to all stores as one of them has it (S28).</summary>
     /// <returns>False if it is in memory with another value, which its grain goes on from.</returns>
     public async Task<bool> TryRepairAsync(HeldGroup held, string name, InSyncMember good)
     {
-        StrongCell? cell = null;
-        while (cell is null)
-            cell = await LoadAsync<HeldRecords.Opaque>(held, name, HeldRecords.Opaque.Codec, borrows: true, good).ConfigureAwait(false);
+        var cell = await LoadBorrowedAsync(held, name, good).ConfigureAwait(false);
         try
         {
             if (good.Site == engine.Site) return await cell.Writer.TryRewriteAsync(name, expected: null).ConfigureAwait(false);
-            List<(long, CommitBody)> tail;
-            lock (engine.Gate) tail = [.. held.TailOf(name)];
-            var (right, _) = await ReadAsync(held, name, tail, good).ConfigureAwait(false);
+            var (right, _) = await ReadAsync(held, name, good).ConfigureAwait(false);
             return await cell.Writer.TryRewriteAsync(name, right.State).ConfigureAwait(false);
         }
         finally
         {
-            Detach(cell);
+            cell.Release();
         }
     }
 
     /// <summary>Uses a cell of whatever type. If it has to be loaded for that, its grain waits until it has left memory again.</summary>
     public async Task<TResult> BorrowAsync<TResult>(HeldGroup held, string name, Func<StrongCell, Task<TResult>> use)
     {
-        StrongCell? cell = null;
-        while (cell is null)
-            cell = await LoadAsync<HeldRecords.Opaque>(held, name, HeldRecords.Opaque.Codec, borrows: true).ConfigureAwait(false);
+        var cell = await LoadBorrowedAsync(held, name).ConfigureAwait(false);
         try
         {
             return await use(cell).ConfigureAwait(false);
         }
         finally
         {
-            Detach(cell);
+            cell.Release();
         }
     }
 
-    private async Task<StrongCell<T>> FindCellAsync<T>(GroupId group, string name, IStrongStateCodec codec) where T : class, new()
+    private async Task<StrongCell> LoadBorrowedAsync(HeldGroup held, string name, InSyncMember? from = null)
     {
-        var held = await WhenServedAsync(group).ConfigureAwait(false);
-        await engine.Format.WhenKnownAsync().ConfigureAwait(false);
-        while (true)
+        StrongCell? cell = null;
+        while (cell is null) cell = await LoadAsync(held, name, Borrow, from).ConfigureAwait(false);
+        return cell;
+
+        StrongCell Borrow(HeldGroup hold, StoredCell stored) =>
+            new(hold, engine, stored) { Borrowed = new(TaskCreationOptions.RunContinuationsAsynchronously) };
+    }
+
+    private async Task<TCell> AttachAsync<TCell>(GroupId group, string name, Func<HeldGroup, StoredCell, TCell> create)
+        where TCell : StrongCell
+    {
+        if (name.Length > MaxNameBytes / 3 && Encoding.UTF8.GetByteCount(name) is > MaxNameBytes and var bytes)
+            throw new InvalidRequestException(
+                "key", $"the id of a grain with strong state and the state's name have {bytes} bytes, and {MaxNameBytes} are allowed.");
+        try
         {
-            var found = await LoadAsync<T>(held, name, codec, borrows: false).ConfigureAwait(false);
-            if (found is null) continue;
-            if (found is StrongCell<T> { Borrowed: null } cell) return cell;
-            Detach(found);
-            await (found.Borrowed?.Task ?? throw new InvalidOperationException($"the state {name} is used as two different types."))
-                .ConfigureAwait(false);
+            var held = await WhenServedAsync(group).ConfigureAwait(false);
+            await engine.Format.WhenKnownAsync().ConfigureAwait(false);
+            while (true)
+            {
+                if (await LoadAsync(held, name, create).ConfigureAwait(false) is not { } found) continue;
+                if (found.GetType() == typeof(TCell) && found.Borrowed is null) return (TCell)found;
+                found.Release();
+                await (found.Borrowed?.Task ?? throw new InvalidOperationException($"the state {name} is used as two different types."))
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (FormatException error)
+        {
+            throw Unreadable(group, name, error);
         }
     }
 
     /// <returns>Null if another load of the cell came first, and has been released again.</returns>
-    private async Task<StrongCell?> LoadAsync<T>(
-        HeldGroup held, string name, IStrongStateCodec codec, bool borrows, InSyncMember? from = null) where T : class, new()
+    private async Task<StrongCell?> LoadAsync(
+        HeldGroup held, string name, Func<HeldGroup, StoredCell, StrongCell> create, InSyncMember? from = null)
     {
-        List<(long, CommitBody)> tail;
-        HeldGroup.CellLoad load;
-        lock (engine.Gate)
-        {
-            if (Use(held, name) is { } known) return known;
-            // Taken before the cell is read, so no entry can slip through. None is added while the cell is not in use.
-            (tail, load) = ([.. held.TailOf(name)], held.BeginLoad(name));
-        }
-
-        StrongCell<T> cell;
+        if (held.Cells.UseOrLoad(name, out var load) is { } known) return known;
+        StrongCell cell;
         Finding finding;
         try
         {
-            (var stored, finding) = await ReadAsync(held, name, tail, from).ConfigureAwait(false);
-            cell = new(held, engine, codec, stored)
-            {
-                Users = 1, Borrowed = borrows ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null,
-            };
+            (var stored, finding) = await ReadAsync(held, name, from).ConfigureAwait(false);
+            if (held.IsClosed) throw engine.Locator.Redirect(held.Group);
+            cell = create(held, stored);
+            cell.Users = finding == Finding.WasLost ? 2 : 1;
         }
         catch (Exception)
         {
-            lock (engine.Gate) held.EndLoad(name, load);
+            held.Cells.EndLoad(name, load!, loaded: null);
             throw;
         }
 
-        lock (engine.Gate)
-        {
-            var isCurrent = held.EndLoad(name, load);
-            if (held.IsClosed) throw engine.Locator.Redirect(held.Group);
-            if (!isCurrent) return Use(held, name);
-            held.AddCell(cell);
-            if (finding == Finding.PresumedNew) held.Presumed.Add(name);
-            if (finding == Finding.WasLost) cell.Users++;
-        }
-
-        if (finding == Finding.WasLost) GiveBackAsync(cell).Ignore();
-        return cell;
+        var used = held.Cells.EndLoad(name, load!, cell, isPresumed: finding == Finding.PresumedNew);
+        if (used == cell && finding == Finding.WasLost) GiveBackAsync(cell).Ignore();
+        return used;
     }
 
     /// <summary>If this fails, the next load or the scrub finds the same.</summary>
@@ -189,21 +180,22 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         }
         finally
         {
-            Detach(cell);
+            cell.Release();
         }
     }
 
     /// <summary>A cell as committed, and how it was found.</summary>
-    private async Task<(StoredCell Cell, Finding Finding)> ReadAsync(
-        HeldGroup held, string name, List<(long Place, CommitBody Body)> tail, InSyncMember? from)
+    private async Task<(StoredCell Cell, Finding Finding)> ReadAsync(HeldGroup held, string name, InSyncMember? from)
     {
+        // Taken before the cell is read, so no entry can slip through. None is added while the cell is not in use.
+        var tail = held.Tail.Of(name);
         if (from is not null)
             return (Continue((await _others.ReadAsync(held, from, name).ConfigureAwait(false)).Whole(), tail), Finding.Known);
         var isInTail = tail.Exists(entry => !entry.Body.IsPatch);
         StoredCell own;
         try
         {
-            own = await ReadAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Redirect(held.Group);
+            own = await ReadOwnAsync(held, name).ConfigureAwait(false) ?? throw engine.Locator.Redirect(held.Group);
         }
         catch (FormatException)
         {
@@ -238,16 +230,12 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
     /// Whether a hold is young enough to be worth waiting for. After a site has stopped, recovery takes until its store has left the
     /// in-sync set.
     /// </summary>
-    private bool IsArriving(HeldGroup held)
-    {
-        lock (engine.Gate)
-            return held.Holder.Phase <= HolderPhase.Serving && !held.IsClosed
-                && engine.Now - held.Since < engine.Options.Timings.Duration + engine.Options.Timings.StallTolerance
-                && engine.HasLease(held) && engine.Options.ServingWait > TimeSpan.Zero;
-    }
+    private bool IsArriving(HeldGroup held) => engine.Read(silo => held.Holder.Phase <= HolderPhase.Serving && !held.IsClosed
+        && silo.Now - held.Since < engine.Options.Timings.Duration + engine.Options.Timings.StallTolerance
+        && engine.HasLease(held) && engine.Options.ServingWait > TimeSpan.Zero);
 
     /// <returns>Null if the hold has ended.</returns>
-    private async Task<StoredCell?> ReadAsync(HeldGroup held, string name)
+    private async Task<StoredCell?> ReadOwnAsync(HeldGroup held, string name)
     {
         try
         {
@@ -259,35 +247,6 @@ internal sealed partial class CellLoader(OwnershipEngine engine, ILogger logger)
         {
             return null;
         }
-    }
-
-    /// <summary>Keeps a cell until <see cref="Detach"/>.</summary>
-    /// <returns>False if it was already released.</returns>
-    public bool Retain(StrongCell cell)
-    {
-        lock (engine.Gate)
-        {
-            if (cell.Held.FindCell(cell.Name) != cell) return false;
-            cell.Users++;
-            return true;
-        }
-    }
-
-    /// <summary>Releases a cell.</summary>
-    public void Detach(StrongCell cell)
-    {
-        lock (engine.Gate)
-        {
-            cell.Users--;
-            cell.RemoveUnused();
-        }
-    }
-
-    private static StrongCell? Use(HeldGroup held, string name)
-    {
-        if (held.FindCell(name) is not { } cell) return null;
-        cell.Users++;
-        return cell;
     }
 
     private enum Finding

@@ -3,11 +3,14 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Tells callers where a group is: what the arbiter listed last, corrected by the redirects that came in since. Thread-safe; its state is
-/// guarded by the engine's lock.
+/// Tells callers where a group is: what the arbiter listed last, corrected by the redirects that came in since. Thread-safe; its state
+/// changes between the engine's steps.
 /// </summary>
-internal sealed class GroupLocator(OwnershipEngine engine)
+internal sealed class GroupLocator(IOwnership engine)
 {
+    /// <summary>The type of the one grain of each group whose key is that group's number.</summary>
+    public static readonly GrainType GroupGrain = GrainType.Create(StrongGroups.GrainType);
+
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(20);
 
     private readonly GroupAdmission[] _groups =
@@ -22,7 +25,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     /// <summary>Whether every group has an owner that this silo can call, and none is leaving it.</summary>
     public bool ReachesAll => Enumerable.Range(0, _groups.Length).All(group => Reachable(new(group)) is not null);
 
-    /// <summary>Use it under the engine's lock.</summary>
+    /// <summary>Use it with a <see cref="SiloView"/>.</summary>
     public GroupAdmission AdmissionOf(GroupId group) => _groups[group.Value];
 
     /// <summary>The same for its grains that are no residents.</summary>
@@ -30,20 +33,14 @@ internal sealed class GroupLocator(OwnershipEngine engine)
         _placed[group.Value] ??= new(group, engine.Options.ServingWait) { Residents = AdmissionOf(group) };
 
     /// <summary>Where a call for a group should go, redirects that came in since included.</summary>
-    public GroupLocation Locate(GroupId group)
-    {
-        // The arbiter may have more groups than the settings say.
-        lock (engine.Gate)
-            return group.Value < _groups.Length
-                ? AdmissionOf(group).Locate(engine.Machine, engine.Now)
-                : engine.Machine.Locate(group, engine.Now);
-    }
+    /// <remarks>The arbiter may have more groups than the settings say.</remarks>
+    public GroupLocation Locate(GroupId group) => engine.Read(silo =>
+        group.Value < _groups.Length ? AdmissionOf(group).Locate(silo.Machine, silo.Now) : silo.Machine.Locate(group, silo.Now));
 
     /// <summary>A group's <see cref="GroupAdmission.Destination"/>, unless the link to it is down.</summary>
     public SiteId? Reachable(GroupId group)
     {
-        SiteId? found;
-        lock (engine.Gate) found = AdmissionOf(group).Destination(engine.Machine, engine.Now);
+        var found = engine.Read(silo => AdmissionOf(group).Destination(silo.Machine, silo.Now));
         return found is { } site && (site == engine.Site || engine.Stores.IsConnected(site)) ? found : null;
     }
 
@@ -64,7 +61,7 @@ internal sealed class GroupLocator(OwnershipEngine engine)
     public void Learn(NotOwnerException redirect)
     {
         if (redirect.Group.Value >= engine.Options.Groups) return;
-        lock (engine.Gate) AdmissionOf(redirect.Group).Learn(redirect.OwnerSite, redirect.OwnerSilo, new(redirect.Epoch));
+        engine.Change(_ => AdmissionOf(redirect.Group).Learn(redirect.OwnerSite, redirect.OwnerSilo, new(redirect.Epoch)));
     }
 
     /// <summary>
@@ -96,11 +93,14 @@ internal sealed class GroupLocator(OwnershipEngine engine)
         Interlocked.Exchange(ref _listed, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
     }
 
+    /// <summary>Something may have changed at the arbiter.</summary>
+    public void OnHint() => engine.Step(static silo => silo.Machine.OnHint());
+
     /// <summary>Waits for the end of the next listing.</summary>
     public async Task ListAsync()
     {
         var listed = Volatile.Read(ref _listed).Task;
-        engine.OnHint();
+        OnHint();
         try
         {
             await listed.WaitAsync(engine.Options.Timings.ArbiterTimeout, engine.Clock);
@@ -113,42 +113,36 @@ internal sealed class GroupLocator(OwnershipEngine engine)
 
     /// <summary>Tells when a group comes to a silo of this cluster, or stays at this one after all.</summary>
     /// <param name="group">The group.</param>
-    /// <param name="enters">Asked under the engine's lock if this silo holds the group: whether the grain may run here.</param>
+    /// <param name="enters">Whether the grain may run here.</param>
     /// <returns>Cancelled then; null when the grain runs here.</returns>
-    public CancellationToken? ArrivalUnless(GroupId group, Func<bool> enters)
+    public CancellationToken? ArrivalUnless(GroupId group, Func<SiloView, bool> enters) => engine.Change<CancellationToken?>(silo =>
     {
-        lock (engine.Gate)
-        {
-            if (enters()) return null;
-            if (!_arrivals.TryGetValue(group, out var arrival)) _arrivals.Add(group, arrival = new());
-            return arrival.Token;
-        }
-    }
+        if (enters(silo)) return null;
+        if (!_arrivals.TryGetValue(group, out var arrival)) _arrivals.Add(group, arrival = new());
+        return arrival.Token;
+    });
 
     /// <summary>Within a step: a <see cref="StrongRelay"/> would only keep calls from the silo that holds the group.</summary>
-    public void TellArrivals(MonotonicTime now)
+    public void TellArrivals(SiloView silo)
     {
         foreach (var group in _arrivals.Keys)
-            if (engine.Machine.Locate(group, now) is { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } holder }
+            if (silo.Machine.Locate(group, silo.Now) is { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } holder }
                 && holder.Site == engine.Site && PlacedIn(group).Departure is null)
-                TellArrival(group);
+                TellArrival(group, silo);
     }
 
     /// <summary>Within a step.</summary>
-    public void TellArrival(GroupId group)
+    public void TellArrival(GroupId group, SiloView silo)
     {
         // There may be many, and the new holder has to recover.
-        if (_arrivals.Remove(group, out var arrival)) engine.AfterStep(() => _ = arrival.CancelAsync());
+        if (_arrivals.Remove(group, out var arrival)) silo.AfterStep(() => _ = arrival.CancelAsync());
     }
 
     /// <summary>Where a call that is not served now should be sent again: to this silo too, as long as it holds the group.</summary>
-    public ActiveActiveException Redirect(GroupId group)
-    {
-        // Between two looks the group could arrive, and the call would be refused because it is here.
-        lock (engine.Gate)
-            return engine.FindHeld(group) is { IsClosed: false } held
-                ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group);
-    }
+    /// <remarks>One look: between two the group could arrive, and the call would be refused because it is here.</remarks>
+    public ActiveActiveException Redirect(GroupId group) => engine.Read(silo =>
+        silo.Held.GetValueOrDefault(group) is { IsClosed: false } held
+            ? new NotOwnerException(group, engine.Site, engine.Silo, held.Holder.Epoch.Value) : Refusal(group));
 
     /// <summary>Why a group is not served here, as the failure its caller gets; known not applied.</summary>
     public ActiveActiveException Refusal(GroupId group) => Refusal(group, Locate(group));

@@ -5,10 +5,11 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Finds the results that one held group keeps as records (S5): in the entries not yet trimmed, or else in the store, unless the filter
-/// rules that out. Changed under the engine's lock.
+/// rules that out. Thread-safe.
 /// </summary>
 internal sealed class GroupResults(int filterBytes)
 {
+    private readonly Lock _gate = new();
     private readonly Dictionary<UInt128, StoredRecord> _untrimmed = [];
     private readonly RecordFilter _filter = new(filterBytes);
     private Filling _filling;
@@ -22,32 +23,42 @@ internal sealed class GroupResults(int filterBytes)
 
     public void OnCommitted(CommitBody body)
     {
-        foreach (var record in body.Records)
-        {
-            _untrimmed[record.Key] = record;
-            _filter.Add(record.Key, record.At);
-        }
+        if (body.Records.Count == 0) return;
+        lock (_gate)
+            foreach (var record in body.Records)
+            {
+                _untrimmed[record.Key] = record;
+                _filter.Add(record.Key, record.At);
+            }
     }
 
     /// <summary>The local store has an entry's records by now.</summary>
     public void OnTrimmed(CommitBody body)
     {
-        foreach (var record in body.Records)
-            if (_untrimmed.Remove(record.Key, out var kept) && !kept.Value.Equals(record.Value)) _untrimmed[record.Key] = kept;
+        if (body.Records.Count == 0) return;
+        lock (_gate)
+            foreach (var record in body.Records)
+                if (_untrimmed.Remove(record.Key, out var kept) && !kept.Value.Equals(record.Value)) _untrimmed[record.Key] = kept;
     }
 
-    public bool IsInLog(UInt128 key) => _untrimmed.ContainsKey(key);
+    public bool IsInLog(UInt128 key)
+    {
+        lock (_gate) return _untrimmed.ContainsKey(key);
+    }
 
-    public void Expire(long upTo) => _filter.Expire(upTo);
+    public void Expire(long upTo)
+    {
+        lock (_gate) _filter.Expire(upTo);
+    }
 
-    /// <summary>Finds the unexpired records among some keys that were committed before this call. Any thread.</summary>
+    /// <summary>Finds the unexpired records among some keys that were committed before this call.</summary>
     /// <exception cref="ActiveActiveException">The hold has ended, or the store did not answer; not applied.</exception>
-    public async ValueTask<Dictionary<UInt128, StoredRecord>> FindAsync(OwnershipEngine engine, HeldGroup held, IEnumerable<UInt128> keys)
+    public async ValueTask<Dictionary<UInt128, StoredRecord>> FindAsync(IOwnership engine, HeldGroup held, IEnumerable<UInt128> keys)
     {
         var (found, unknown) = (new Dictionary<UInt128, StoredRecord>(), new List<UInt128>());
         if (engine.Stores.OwnCells is not { } store) return found;
         var expired = (engine.Clock.GetUtcNow() - engine.Options.ResultRetention).ToUnixTimeMilliseconds();
-        lock (engine.Gate)
+        lock (_gate)
         {
             foreach (var key in keys)
             {
@@ -91,7 +102,7 @@ internal sealed class GroupResults(int filterBytes)
     }
 
     /// <summary>Adds the keys that earlier holders stored, as far as they fit. Until then every id is looked up.</summary>
-    private async Task FillAsync(OwnershipEngine engine, HeldGroup held, ICellStore store)
+    private async Task FillAsync(IOwnership engine, HeldGroup held, ICellStore store)
     {
         var outcome = Filling.NotBegun;
         try
@@ -114,15 +125,15 @@ internal sealed class GroupResults(int filterBytes)
         }
         finally
         {
-            lock (engine.Gate) _filling = outcome;
+            lock (_gate) _filling = outcome;
         }
     }
 
     /// <returns>False if the filter is full: the rest is not worth reading, and is missing until it has expired.</returns>
-    private bool TryAdd(OwnershipEngine engine, RecordKeys batch)
+    private bool TryAdd(IOwnership engine, RecordKeys batch)
     {
         var now = engine.Clock.GetUtcNow();
-        lock (engine.Gate)
+        lock (_gate)
         {
             foreach (var key in batch.Keys) _filter.Add(key, batch.At);
             if (!_filter.IsBlind((now - engine.Options.ResultRetention).ToUnixTimeMilliseconds())) return true;

@@ -41,10 +41,11 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
                 .CallAsync(StoreTraffic.Requests, StoreCodec.EncodeCells(group, holder, request), deadline, cancellationToken)
                 .ConfigureAwait(false));
 
-    public Task<LogReply> ExecuteAsync(SiteId site, GroupId group, StoreRequest request, CancellationToken cancellationToken) =>
+    public Task<LogReply> ExecuteAsync(
+        SiteId site, GroupId group, StoreRequest request, CancellationToken cancellationToken, TimeSpan? deadline = null) =>
         site == ownSite
         ? own.ExecuteAsync(group, request, cancellationToken)
-        : CallAsync(site, group, request, peerDeadline, cancellationToken);
+        : CallAsync(site, group, request, deadline ?? peerDeadline, cancellationToken);
 
     /// <summary>
     /// Fences the local store for a new holder, unless another store of the set knows of committed entries that the local one lacks. The
@@ -212,22 +213,23 @@ internal sealed class GroupStores(IStrongStore own, SiteId ownSite, ISiteLink? l
     private static int Size(StoredCell cell) => cell.State.Length + (3 * cell.Name.Length) + 32;
 
     /// <summary>Executes a request at another site's store.</summary>
-    public async Task<LogReply> CallAsync(
+    private async Task<LogReply> CallAsync(
         SiteId site, GroupId group, StoreRequest request, TimeSpan deadline, CancellationToken cancellationToken) => StoreCodec.DecodeReply(
         await Peer(site).CallAsync(StoreTraffic.Requests, StoreCodec.EncodeExecute(group, request), deadline, cancellationToken)
         .ConfigureAwait(false));
 
-    /// <summary>Makes a batch of appends at another site's store.</summary>
+    /// <summary>Makes a batch of appends, or one of trims, at another site's store.</summary>
     /// <returns>Null if it was refused for being a batch, and nothing was sent to that store.</returns>
-    public async Task<LogReply[]?> AppendAsync(
-        SiteId site, IReadOnlyList<GroupAppend> appends, TimeSpan deadline, CancellationToken cancellationToken)
+    public async Task<LogReply[]?> WriteAsync(
+        SiteId site, IReadOnlyList<GroupAppend> writes, TimeSpan deadline, CancellationToken cancellationToken)
     {
         try
         {
-            var replies = StoreCodec.DecodeAnswers(await Peer(site)
-                .CallAsync(StoreTraffic.Requests, StoreCodec.EncodeAppends(appends), deadline, cancellationToken).ConfigureAwait(false));
-            return replies.Length == appends.Count
-                ? replies : throw new FormatException($"site {site} has {replies.Length} answers to {appends.Count} appends.");
+            var call = writes[0].Request.Kind == StoreRequestKind.Trim ? StoreCodec.EncodeTrims(writes) : StoreCodec.EncodeAppends(writes);
+            var replies = StoreCodec.DecodeAnswers(
+                await Peer(site).CallAsync(StoreTraffic.Requests, call, deadline, cancellationToken).ConfigureAwait(false));
+            return replies.Length == writes.Count
+                ? replies : throw new FormatException($"site {site} has {replies.Length} answers to {writes.Count} writes.");
         }
         catch (ActiveActiveException refusal)
             when (refusal is { Slug: ErrorSlugs.InvalidRequest } or SiteLinkException { Error: SiteLinkError.PayloadTooLarge })

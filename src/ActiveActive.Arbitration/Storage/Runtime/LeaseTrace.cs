@@ -5,15 +5,15 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>
 /// Logs, at level Trace, when this silo may serve a group from memory, by the machine's monotonic clock. Processes on one machine share
-/// that clock, so a test can check several silos' leases against each other (S4). Used under the engine's lock.
+/// that clock, so a test can check several silos' leases against each other (S4). Used within the engine's steps.
 /// </summary>
-internal sealed partial class LeaseTrace(OwnershipEngine engine, long started, ILogger logger)
+internal sealed partial class LeaseTrace(IOwnership engine, long started, ILogger logger)
 {
     private readonly Dictionary<HeldGroup, long> _toldDeadlines = [];
 
     /// <summary>At the end of a step, when what other threads see is published.</summary>
-    /// <param name="now">When the step began: a hold that is served from this step on was not served before.</param>
-    public void Write(MonotonicTime now)
+    /// <param name="silo">As of when the step began: a hold that is served from this step on was not served before.</param>
+    public void Write(SiloView silo)
     {
         if (!logger.IsEnabled(LogLevel.Trace)) return;
         foreach (var held in _toldDeadlines.Keys.Where(h => !h.IsServing).ToArray())
@@ -22,12 +22,12 @@ internal sealed partial class LeaseTrace(OwnershipEngine engine, long started, I
             LogSilent(logger, held.Group, held.Holder.Epoch, OnMachine(engine.Now.SinceStart.Ticks));
         }
 
-        foreach (var held in engine.Held.Values.Where(h => h.IsServing))
+        foreach (var held in silo.Held.Values.Where(h => h.IsServing))
         {
             var deadlineTicks = engine.DeadlineTicksOf(held);
             if (_toldDeadlines.GetValueOrDefault(held) == deadlineTicks) continue;
             _toldDeadlines[held] = deadlineTicks;
-            LogAnswering(logger, held.Group, held.Holder.Epoch, OnMachine(now.SinceStart.Ticks), OnMachine(deadlineTicks));
+            LogAnswering(logger, held.Group, held.Holder.Epoch, OnMachine(silo.Now.SinceStart.Ticks), OnMachine(deadlineTicks));
         }
     }
 

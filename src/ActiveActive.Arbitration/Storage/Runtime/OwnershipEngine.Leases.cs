@@ -8,15 +8,12 @@ internal sealed partial class OwnershipEngine
     private bool _isSuspended;
     private volatile bool _isArbiterAway;
 
-    /// <inheritdoc cref="Protocol.Ownership.SiloOwnership.IsArbiterAway"/>
     public bool IsArbiterAway => _isArbiterAway;
 
-    /// <summary>The published end of a hold's lease. Any thread, without the lock.</summary>
     public long DeadlineTicksOf(HeldGroup held) => Math.Max(Volatile.Read(ref _deadlineTicks), held.HeartbeatDeadlineTicks);
 
     public bool HasLease(HeldGroup held) => Now.SinceStart.Ticks < DeadlineTicksOf(held);
 
-    /// <summary>Whether a hold may be read and written at this instant (S4). Any thread, without the lock.</summary>
     public bool Serves(HeldGroup held)
     {
         // The thread may pause between the reads. A later deadline could be the next incarnation's, and an earlier time could be from
@@ -25,14 +22,11 @@ internal sealed partial class OwnershipEngine
         return held.IsServing && Now.SinceStart.Ticks < deadline;
     }
 
-    /// <inheritdoc cref="Protocol.Ownership.SiloOwnership.HasOrExpectsLease"/>
     public bool HasOrExpectsLease(GroupId group)
     {
         lock (_gate) return _ownership.HasOrExpectsLease(group, Now);
     }
 
-    /// <summary>Waits until a hold is served again: for a short while, or for as long as a late renewal is expected.</summary>
-    /// <returns>Whether it is served now.</returns>
     public async Task<bool> WaitAsync(HeldGroup held)
     {
         var until = Now + Options.ServingWait;

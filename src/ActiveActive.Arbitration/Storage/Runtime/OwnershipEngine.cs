@@ -13,7 +13,7 @@ namespace ActiveActive.Arbitration;
 /// phase.</para>
 /// <para>A bug in the machine ends the incarnation and all its holds, and starts a new one: it fails closed.</para>
 /// </remarks>
-internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
+internal sealed partial class OwnershipEngine : IStateHost
 {
     private readonly StrongDiagnostics _diagnostics;
     private readonly ILogger _logger;
@@ -29,7 +29,6 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     private readonly StoreTidier[] _tidiers;
     private SiloOwnership _ownership;
     private long _deadlineTicks = long.MinValue;
-    private MonotonicTime _steppedAt;
     private bool _isLeaving;
     private volatile bool _isStopped;
     private string? _trouble;
@@ -62,7 +61,7 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         Reports.Observe(metrics.Meter);
     }
 
-    public event Action<MonotonicTime>? Stepped;
+    public event Action<SiloView>? Stepped;
 
     public SiteId Site { get; }
     public string Silo { get; }
@@ -89,61 +88,35 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
     public CellLoader Cells { get; }
     public OwnershipReports Reports { get; }
 
-    /// <summary>The one lock. Whoever holds it sees the state between two steps.</summary>
-    public Lock Gate => _gate;
+    public int Groups => Options.Groups;
 
-    /// <summary>The current incarnation's state machine. Read it under <see cref="Gate"/>; change it only in a step.</summary>
-    public SiloOwnership Machine => _ownership;
-
-    /// <summary>The holds. Read them under <see cref="Gate"/>.</summary>
-    public IReadOnlyDictionary<GroupId, HeldGroup> Held => _held;
-
-    /// <summary>Why the machine last had to restart, for the health check; null if it never did.</summary>
     public string? Trouble => Volatile.Read(ref _trouble);
 
-    /// <summary>The present on this process's monotonic clock.</summary>
     public MonotonicTime Now => new(Clock.GetElapsedTime(_started));
 
     public TimeSpan LeaseRemaining => TimeSpan.FromTicks(Math.Max(0, Volatile.Read(ref _deadlineTicks) - Now.SinceStart.Ticks));
 
-    public bool HasEnded
-    {
-        get
-        {
-            lock (_gate) return _ownership.HasEnded;
-        }
-    }
-
-    /// <summary>Whether it takes no more steps.</summary>
     public bool IsStopped => _isStopped;
 
-    public GroupId GroupOf(GrainId grain) => Affinity.GroupOf(grain, Options.Groups);
+    public GroupId GroupOf(GrainId grain) =>
+        grain.Type == GroupLocator.GroupGrain && grain.TryGetIntegerKey(out var number, out _) && number >= 0 && number < Groups
+            ? new((int)number) : Affinity.GroupOf(grain, Groups);
 
-    /// <summary>Whether a site follows the others now.</summary>
-    public bool IsFar(SiteId site)
+    public void Tick() => Step(silo =>
     {
-        lock (_gate) return _ownership.IsFar(site);
-    }
-
-    /// <summary>Lets time pass.</summary>
-    public void Tick() => Step(now =>
-    {
-        _senders.Tick(now);
+        _senders.Tick(silo.Now);
         _ownership.AllowsHeartbeats = Format.IsTwo && _switching?.StillDecides(_ownership.SessionRevision) != false;
-        _ownership.Tick(now);
-        foreach (var held in _held.Values) held.Trim(now, Options);
-        foreach (var tidier in _tidiers) tidier.Tick(now);
-        Reports.TellUnowned(now);
-        StalledPeers.Tick(now);
+        _ownership.Tick(silo.Now);
+        foreach (var held in _held.Values) held.Trim(silo.Now, Options);
+        foreach (var tidier in _tidiers) tidier.Tick(silo);
+        Reports.TellUnowned(silo);
+        StalledPeers.Tick(silo);
     });
 
-    public void OnHint() => Step(_ => _ownership.OnHint());
-
-    /// <summary>Hands over what is held and ends the session.</summary>
-    public void Leave() => Step(now =>
+    public void Leave() => Step(silo =>
     {
         _isLeaving = true;
-        _ownership.Leave(now);
+        _ownership.Leave(silo.Now);
     });
 
     /// <summary>Ends every hold at once and forgets the machine: the process is about to end, or the machine is broken.</summary>
@@ -157,36 +130,45 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         _requests.Stop();
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _requests.Dispose();
-
-    /// <summary>The hold of a group, in whatever phase; null when it is not held here.</summary>
     public HeldGroup? FindHeld(GroupId group)
     {
         lock (_gate) return _held.GetValueOrDefault(group);
     }
 
-    /// <summary>Within a step: defers an action until the lock is released.</summary>
-    public void AfterStep(Action effect) => _effects.Add(effect);
-
-    /// <summary>One change of the machine.</summary>
-    /// <param name="change">The input.</param>
-    /// <param name="only">The only holds that it can affect, if any are given. The others, possibly hundreds, are then skipped.</param>
-    public void Step(Action<MonotonicTime> change, params ReadOnlySpan<HeldGroup> only)
+    public T Read<T>(Func<SiloView, T> read)
     {
+        lock (_gate) return read(ViewAt(Now));
+    }
+
+    public T Change<T>(Func<SiloView, T> change) => Read(change);
+
+    public void Change(Action<SiloView> change)
+    {
+        lock (_gate) change(ViewAt(Now));
+    }
+
+    public void Step(Action<SiloView> change, params ReadOnlySpan<HeldGroup> only) => Step(change, static (silo, input) =>
+    {
+        input(silo);
+        return true;
+    }, only);
+
+    public TResult? Step<TInput, TResult>(TInput input, Func<SiloView, TInput, TResult> change, params ReadOnlySpan<HeldGroup> only)
+    {
+        var result = default(TResult);
         Action[] effects;
         lock (_gate)
         {
-            if (_isStopped) return;
-            var now = _steppedAt = Now;
+            if (_isStopped) return result;
+            var now = Now;
             try
             {
-                change(now);
-                if (only.IsEmpty) CarryOut();
+                result = change(ViewAt(now), input);
+                if (only.IsEmpty) CarryOut(now);
                 foreach (var held in only)
-                    while (CarryOut(held)) { }
-                foreach (var held in _senders.Flush(now)) CarryOut(held);
-                _senders.Send(now);
+                    while (CarryOut(held, now)) { }
+                foreach (var held in _senders.Flush(now)) CarryOut(held, now);
+                _senders.Send(ViewAt(now));
             }
             catch (Exception bug)
             {
@@ -198,12 +180,20 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             var hasChanged = only.IsEmpty;
             if (only.IsEmpty) Publish();
             foreach (var held in only) hasChanged |= held.Publish() || held.IsClosed;
-            if (hasChanged) Stepped?.Invoke(now);
-            _trace.Write(now);
+            if (hasChanged) Stepped?.Invoke(ViewAt(now));
+            _trace.Write(ViewAt(now));
             effects = [.. _effects];
             _effects.Clear();
         }
 
+        Run(effects);
+        return result;
+    }
+
+    private SiloView ViewAt(MonotonicTime now) => new(_ownership, _held, now, _effects);
+
+    private void Run(Action[] effects)
+    {
         foreach (var effect in effects)
         {
             try
@@ -226,112 +216,6 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
         NoteArbiter();
         NoteSuspension();
         foreach (var held in _held.Values) held.Publish();
-    }
-
-    private void CarryOut()
-    {
-        bool isQuiet;
-        do
-        {
-            isQuiet = true;
-            foreach (var output in _ownership.TakeOutput())
-            {
-                isQuiet = false;
-                CarryOut(output);
-            }
-
-            foreach (var held in _held.Values.ToArray()) isQuiet &= !CarryOut(held);
-        }
-        while (!isQuiet);
-    }
-
-    /// <summary>Executes a holder's outputs; returns whether there were any.</summary>
-    private bool CarryOut(HeldGroup held)
-    {
-        var outputs = held.Holder.TakeOutput();
-        for (var i = 0; i < outputs.Count; i++) CarryOut(held, outputs[i]);
-        if (held.Holder.HasUnsent) _senders.OnReady(held);
-        return outputs.Count > 0;
-    }
-
-    private void CarryOut(OwnershipOutput output)
-    {
-        var ownership = _ownership;
-        switch (output)
-        {
-            case ReadOwnership read:
-                _effects.Add(() => _ = _requests.ReadAsync(ownership, read.Request));
-                break;
-            case CommitOwnership commit:
-                _effects.Add(() => _ = _requests.CommitAsync(ownership, commit));
-                break;
-            case ProbeStore:
-                var sentAt = Now;
-                _effects.Add(() => _ = _requests.ProbeAsync(ownership, sentAt));
-                break;
-            case LookAtLog look:
-                _effects.Add(() => _ = _requests.LookAsync(ownership, look));
-                break;
-            case RebalanceGroup or RenewEpoch or RefuseSilo:
-                _effects.Add(() => ToHost(output));
-                break;
-            case HoldGroup hold:
-                var incarnation = ownership.RecordOf(hold.Holder.Group)!.InSync.First(m => m.Site == Site).StoreIncarnation;
-                if (_held.Remove(hold.Holder.Group, out var previous)) Close(previous, previous.Holder.Closed);
-                hold.Holder.WaitsForFlush = true;
-                _held.Add(hold.Holder.Group, new HeldGroup(hold.Holder, incarnation, Options.ResultFilterBytes) { Since = Now });
-                Locator.TellArrival(hold.Holder.Group);
-                Metrics.Held();
-                _diagnostics.Raise(new StrongEvent.Held(hold.Holder.Group, hold.Holder.Epoch));
-                LogHeld(_logger, hold.Holder.Group, hold.Holder.Epoch);
-                break;
-            case IncarnationEnded ended:
-                LogIncarnationEnded(_logger, ownership.Self.ToString(), ended.Reason);
-                foreach (var held in _held.Values.ToArray()) Close(held, ended.Reason);
-                _diagnostics.Raise(new StrongEvent.IncarnationEnded(ended.Reason));
-                if (!_isLeaving) _ownership = CreateOwnership();
-                break;
-        }
-    }
-
-    private void CarryOut(HeldGroup held, HolderOutput output)
-    {
-        switch (output)
-        {
-            case SendToStore send when StoreSenders.Take(held, send):
-                _senders.Add(held, send, _steppedAt);
-                break;
-            case SendToStore send:
-                _effects.Add(() => _ = _requests.SendAsync(held, send.Site, send.Request));
-                break;
-            case HolderRecovered recovered:
-                Keep(held, () => held.OnRecovered(recovered.Log));
-                break;
-            case HolderCommitted committed:
-                Keep(held, () => held.OnCommitted(committed.Entries));
-                break;
-            case HolderServing when held.Holder.Phase != HolderPhase.Closed:
-                _diagnostics.Raise(new StrongEvent.Serving(held.Group, held.Holder.Epoch));
-                LogServing(_logger, held.Group, held.Holder.Epoch, held.Holder.Committed);
-                break;
-            case HolderClosed closed:
-                Close(held, closed.Reason);
-                break;
-        }
-    }
-
-    /// <summary>Entries from a newer version close only their own group; a silo that can read them takes it over.</summary>
-    private void Keep(HeldGroup held, Action keep)
-    {
-        try
-        {
-            keep();
-        }
-        catch (FormatException error)
-        {
-            LogUnreadable(_logger, held.Group, error.Message);
-            held.Holder.Close(CloseReason.Unreadable);
-        }
     }
 
     private void Close(HeldGroup held, CloseReason reason)
@@ -373,27 +257,12 @@ internal sealed partial class OwnershipEngine : IOwnershipSteps, IDisposable
             HomeSite = Options.HomeSite, Affinity = Affinity, StartGrace = Options.StartGrace, Evidence = _evidence,
         };
 
-    [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "group {Group}: held here under {Epoch}")]
-    private static partial void LogHeld(ILogger logger, GroupId group, Epoch epoch);
-
-    [LoggerMessage(EventId = 2, Level = LogLevel.Information,
-        Message = "group {Group}: served here under {Epoch}, {Committed} entries committed")]
-    private static partial void LogServing(ILogger logger, GroupId group, Epoch epoch, long committed);
-
     [LoggerMessage(EventId = 3, Level = LogLevel.Information, Message = "group {Group}: no longer held here under {Epoch}: {Reason}")]
     private static partial void LogClosed(ILogger logger, GroupId group, Epoch epoch, CloseReason reason);
-
-    [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message = "silo incarnation {Incarnation} has ended ({Reason}) and no longer holds any group")]
-    private static partial void LogIncarnationEnded(ILogger logger, string incarnation, CloseReason reason);
 
     [LoggerMessage(EventId = 8, Level = LogLevel.Critical,
         Message = "the ownership state machine failed; all groups held here were released, and a new incarnation starts")]
     private static partial void LogAbandoned(ILogger logger, Exception bug);
-
-    [LoggerMessage(EventId = 10, Level = LogLevel.Error,
-        Message = "group {Group} cannot be served by this version: {Reason} Stop this silo, so that a newer one takes the group over")]
-    private static partial void LogUnreadable(ILogger logger, GroupId group, string reason);
 
     [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "an ownership-lost callback failed")]
     private static partial void LogEffectFailed(ILogger logger, Exception error);

@@ -5,10 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Reports ownership without changing it: snapshots for callers, gauges, and a warning about groups that nobody takes. Thread-safe: it
-/// reads under the engine's lock.
+/// Reports ownership without changing it: snapshots for callers, gauges, and a warning about groups that nobody takes. Thread-safe.
 /// </summary>
-internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger logger)
+internal sealed partial class OwnershipReports(IOwnership engine, ILogger logger)
 {
     /// <summary>Maximum reasons reported at once: more differ only in their groups.</summary>
     private const int MostObstaclesTold = 4;
@@ -28,7 +27,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         meter.CreateObservableGauge(
             "activeactive.strong.groups.serving", () => Count(static g => g.IsServing), "{group}", "Groups this silo serves.");
         meter.CreateObservableGauge(
-            "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < engine.Machine.Members.Count), "{group}",
+            "activeactive.strong.groups.alone", () => Count(g => g.Holder.Required.Count < CountMembers()), "{group}",
             "Groups this silo holds whose in-sync set lacks a site.");
         meter.CreateObservableGauge(
             "activeactive.strong.groups.unowned", CountUnowned, "{group}",
@@ -39,7 +38,7 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
         meter.CreateObservableGauge(
             "activeactive.strong.uncommitted", () => Sum(static g => g.Uncommitted), "{entry}", "Entries under way.");
         meter.CreateObservableGauge(
-            "activeactive.strong.tail", () => Sum(static g => g.TailEntries), "{entry}",
+            "activeactive.strong.tail", () => Sum(static g => g.Tail.Count), "{entry}",
             "Committed log entries not yet compacted into the local store's cells.");
         meter.CreateObservableGauge(
             "activeactive.strong.lease.remaining", () => Math.Max(0, engine.LeaseRemaining.TotalSeconds), "s",
@@ -56,44 +55,35 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     }
 
     /// <summary>Everything recorded, as known here.</summary>
-    public OwnershipSnapshot Snapshot()
+    public OwnershipSnapshot Snapshot() => engine.Read(silo =>
     {
-        lock (engine.Gate)
+        var (machine, now) = (silo.Machine, silo.Now);
+        var age = machine.HeardAt == MonotonicTime.Never ? TimeSpan.MaxValue : now - machine.HeardAt;
+        return new OwnershipSnapshot(engine.Site, engine.Silo, [.. machine.Groups.Select(g => Describe(g, silo))], age)
         {
-            var now = engine.Now;
-            var age = engine.Machine.HeardAt == MonotonicTime.Never ? TimeSpan.MaxValue : now - engine.Machine.HeardAt;
-            return new(engine.Site, engine.Silo, [.. engine.Machine.Groups.Select(g => Describe(g, now))], age)
-            {
-                LiveSites = engine.Machine.SitesWithSilos(now), KnownSites = engine.Machine.SitesWithSilos(),
-                TakeOvers = engine.Machine.TakeOvers,
-                Far = engine.Options.FarSite is { IsNone: false } far
-                    ? new(far, IsPromoted: !engine.Machine.IsFar(far), [.. engine.Machine.Authority.Fenced]) : null,
-            };
-        }
-    }
+            LiveSites = machine.SitesWithSilos(now), KnownSites = machine.SitesWithSilos(), TakeOvers = machine.TakeOvers,
+            Far = engine.Options.FarSite is { IsNone: false } far
+                ? new(far, IsPromoted: !machine.IsFar(far), [.. machine.Authority.Fenced]) : null,
+        };
+    });
 
     /// <summary>How many stores a whole in-sync set has.</summary>
-    public int CountMembers()
-    {
-        lock (engine.Gate) return engine.Machine.Members.Count;
-    }
+    public int CountMembers() => engine.Read(static silo => silo.Machine.Members.Count);
+
+    /// <summary>Whether a site follows the others now.</summary>
+    public bool IsFar(SiteId site) => engine.Read(silo => silo.Machine.IsFar(site));
 
     /// <inheritdoc cref="SiloOwnership.FindOtherHome"/>
-    public SeenSession? FindOtherHome()
-    {
-        lock (engine.Gate) return engine.Machine.FindOtherHome(engine.Now);
-    }
+    public SeenSession? FindOtherHome() => engine.Read(static silo => silo.Machine.FindOtherHome(silo.Now));
 
     /// <summary>What is recorded of one group; null when none is.</summary>
-    public GroupOwnership? Find(GroupId group)
-    {
-        lock (engine.Gate) return engine.Machine.RecordOf(group) is null ? null : Describe(group, engine.Now);
-    }
+    public GroupOwnership? Find(GroupId group) => engine.Read(silo => silo.Machine.RecordOf(group) is null ? null : Describe(group, silo));
 
-    private GroupOwnership Describe(GroupId group, MonotonicTime now)
+    private GroupOwnership Describe(GroupId group, SiloView silo)
     {
-        var record = engine.Machine.RecordOf(group)!;
-        var serves = engine.Machine.Serves(group, now);
+        var now = silo.Now;
+        var record = silo.Machine.RecordOf(group)!;
+        var serves = silo.Machine.Serves(group, now);
         return new(
             group,
             record.Epoch.Value,
@@ -102,14 +92,14 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
             [.. record.InSync.Select(m => new InSyncStore(m.Site, m.StoreIncarnation))],
             record.InSyncVersion,
             // The record has the home site only once the group has been there.
-            engine.Machine.FindOtherHome(now) is null ? engine.Options.HomeSite ?? record.PreferredSite : record.BelongsIn,
-            engine.Machine.HasLiveHolder(group, now),
+            silo.Machine.FindOtherHome(now) is null ? engine.Options.HomeSite ?? record.PreferredSite : record.BelongsIn,
+            silo.Machine.HasLiveHolder(group, now),
             serves,
-            serves ? engine.Machine.LeaseOf(engine.Machine.Holders[group]) - now : TimeSpan.Zero,
-            engine.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null)
+            serves ? silo.Machine.LeaseOf(silo.Machine.Holders[group]) - now : TimeSpan.Zero,
+            silo.Machine.NoteOf(group) is { } take ? Report(take.Epoch, take.Note) : null)
         {
-            FullState = engine.Held.GetValueOrDefault(group)?.OutOfRoom is var (cell, at) && now - at < OutOfRoomFor ? cell : null,
-            Loss = serves && engine.Machine.HasFarSite && engine.Held.TryGetValue(group, out var held) ? LossOf(held, now) : null,
+            FullState = silo.Held.GetValueOrDefault(group)?.OutOfRoom is var (cell, at) && now - at < OutOfRoomFor ? cell : null,
+            Loss = serves && silo.Machine.HasFarSite && silo.Held.TryGetValue(group, out var held) ? LossOf(held, now) : null,
         };
     }
 
@@ -120,24 +110,16 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     private static CityLoss LossOf(HeldGroup held, MonotonicTime now) => held.Far.Loss(held.Holder.Committed, held.Found, held.Since, now);
 
     /// <summary>One measurement over the groups that are served here; none without a far site.</summary>
-    private Measurement<double>[] ObserveLoss(Func<HeldGroup[], double> figure)
-    {
-        lock (engine.Gate)
-            return engine.Machine.HasFarSite
-                ? [new(figure([.. engine.Held.Values.Where(g => g.IsServing)]))] : [];
-    }
+    private Measurement<double>[] ObserveLoss(Func<HeldGroup[], double> figure) => engine.Read<Measurement<double>[]>(silo =>
+        silo.Machine.HasFarSite ? [new(figure([.. silo.Held.Values.Where(g => g.IsServing)]))] : []);
 
     /// <summary>A state has refused an operation because it remembers too many results.</summary>
-    public void OnOutOfRoom(HeldGroup held, string cell)
+    public void OnOutOfRoom(HeldGroup held, string cell) => engine.Change(silo =>
     {
-        lock (engine.Gate)
-        {
-            var now = engine.Now;
-            if (held.OutOfRoom is not { } last || now - last.At >= OutOfRoomFor)
-                LogOutOfRoom(logger, cell, engine.Format.MaxResultsInCell ?? 0);
-            held.OutOfRoom = (cell, now);
-        }
-    }
+        if (held.OutOfRoom is not { } last || silo.Now - last.At >= OutOfRoomFor)
+            LogOutOfRoom(logger, cell, engine.Format.MaxResultsInCell ?? 0);
+        held.OutOfRoom = (cell, silo.Now);
+    });
 
     public void OnRepaired(int count, GroupId group, string name, string how)
     {
@@ -148,34 +130,26 @@ internal sealed partial class OwnershipReports(OwnershipEngine engine, ILogger l
     private static TakeOverReport Report(Epoch epoch, ForcedTakeOverNote note) =>
         new(epoch.Value, note.At, note.Operator, note.Reason, note.Before.Epoch.Value, [.. note.Before.InSync.Select(m => m.ToString())]);
 
-    private int CountUnowned()
-    {
-        lock (engine.Gate) return engine.Machine.Unowned(engine.Now).Count();
-    }
+    private int CountUnowned() => engine.Read(static silo => silo.Machine.Unowned(silo.Now).Count());
 
     /// <summary>Within a step: logs why groups are still unowned when a takeover is long overdue; repeats at the same interval.</summary>
-    public void TellUnowned(MonotonicTime now)
+    public void TellUnowned(SiloView silo)
     {
+        var now = silo.Now;
         if (now - _unownedLookedAt < engine.Options.Timings.RenewEvery) return;
         _unownedLookedAt = now;
-        GroupId[] unowned = [.. engine.Machine.Unowned(now)];
+        GroupId[] unowned = [.. silo.Machine.Unowned(now)];
         if (unowned.Length == 0) _unownedSince = _unownedToldAt = now;
         if (now - _unownedToldAt < 4 * engine.Options.Timings.ChallengerSpan) return;
         _unownedToldAt = now;
-        foreach (var alike in unowned.GroupBy(group => engine.Machine.ObstacleTo(group, now) ?? "it is another silo's turn")
+        foreach (var alike in unowned.GroupBy(group => silo.Machine.ObstacleTo(group, now) ?? "it is another silo's turn")
             .Take(MostObstaclesTold))
             LogUnowned(logger, alike.Count(), alike.First(), now - _unownedSince, alike.Key);
     }
 
-    private int Count(Func<HeldGroup, bool> which)
-    {
-        lock (engine.Gate) return engine.Held.Values.Count(which);
-    }
+    private int Count(Func<HeldGroup, bool> which) => engine.Read(silo => silo.Held.Values.Count(which));
 
-    private int Sum(Func<HeldGroup, int> what)
-    {
-        lock (engine.Gate) return engine.Held.Values.Sum(what);
-    }
+    private int Sum(Func<HeldGroup, int> what) => engine.Read(silo => silo.Held.Values.Sum(what));
 
     [LoggerMessage(EventId = 14, Level = LogLevel.Warning,
         Message = "{State} remembers {Most} results and refuses operations with an id until some expire: remove Strong:MaxResultsPerState, "

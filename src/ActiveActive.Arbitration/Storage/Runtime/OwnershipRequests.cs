@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using Microsoft.Extensions.Logging;
@@ -8,15 +9,16 @@ namespace ActiveActive.Arbitration;
 /// Sends the state machine's requests to the arbiter and the stores, outside the engine's lock. Each ends in a step or in silence, never
 /// in an exception that nobody sees.
 /// </summary>
-internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter arbiter, ILogger logger) : IDisposable
+[SuppressMessage("Design", "CA1001", Justification = "Its token source has no timer, and requests may outlive the silo.")]
+internal sealed partial class OwnershipRequests(IStateHost engine, IArbiter arbiter, ILogger logger)
 {
     /// <summary>For so long after a silo's start, its site link may still be connecting.</summary>
     private static readonly TimeSpan Starting = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource _stopping = new();
 
-    /// <summary>Cancelled when the engine stops. It stays usable afterwards.</summary>
-    public CancellationToken Stopping => _stopping.IsCancellationRequested ? new(canceled: true) : _stopping.Token;
+    /// <summary>Cancelled when the engine stops.</summary>
+    public CancellationToken Stopping => _stopping.Token;
 
     public async Task ReadAsync(SiloOwnership ownership, long request)
     {
@@ -40,10 +42,10 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         // Before a group can be taken on the strength of this listing.
         if (read.IsAvailable) engine.Export.OnListed(read.Entries);
         ListedSites? sites = null;
-        engine.Step(now =>
+        engine.Step(silo =>
         {
-            ownership.OnRead(request, read, now);
-            engine.Locator.TellArrivals(now);
+            ownership.OnRead(request, read, silo.Now);
+            engine.Locator.TellArrivals(silo);
             sites = ownership.ListedSites;
         });
         if (read.IsAvailable) engine.Sites.OnListed(sites);
@@ -70,7 +72,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             LogArbiterSilent(logger, "a transaction", $"{outcome.Status}: {outcome.Reason}");
         }
 
-        engine.Step(now => ownership.OnCommit(commit.Request, outcome, now));
+        engine.Step(silo => ownership.OnCommit(commit.Request, outcome, silo.Now));
     }
 
     public Task ProbeAsync(SiloOwnership ownership, MonotonicTime sentAt) =>
@@ -102,7 +104,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         {
             var reply = await engine.Stores.Own.ExecuteAsync(look.Group, look.Request, deadline.Token).ConfigureAwait(false);
             // The next tick acts on it. A step for each group would go through all the others.
-            lock (engine.Gate) ownership.OnLogSeen(look.Group, reply, engine.Now);
+            engine.Change(silo => ownership.OnLogSeen(look.Group, reply, silo.Now));
         }
         catch (Exception error)
         {
@@ -121,11 +123,12 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
                 StoreRequestKind.Install => await engine.Stores.InstallAsync(
                     site, held.Group, request, engine.Options.Timings.JoinTimeout, OnPart, held.OwnershipLost).ConfigureAwait(false),
                 StoreRequestKind.Fence => await engine.Stores.FenceAsync(
-                    held.Group, request, InSync(), engine.Now.SinceStart < Starting, held.OwnershipLost).ConfigureAwait(false),
+                    held.Group, request, held.Holder.Required, engine.Now.SinceStart < Starting, held.OwnershipLost)
+                    .ConfigureAwait(false),
                 _ => await engine.Stores.ExecuteAsync(site, held.Group, request, held.OwnershipLost).ConfigureAwait(false),
             };
             if (reply is null) return;
-            engine.Step(now => held.Holder.OnReply(site, request, reply, now), held);
+            engine.Step(silo => held.Holder.OnReply(site, request, reply, silo.Now), held);
         }
         catch (Exception error)
         {
@@ -133,17 +136,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
             OnSilence(site, request, error);
         }
 
-        InSyncMember[] InSync()
-        {
-            lock (engine.Gate) return [.. held.Holder.Required];
-        }
-
-        bool OnPart()
-        {
-            var isGoingOn = false;
-            engine.Step(now => isGoingOn = held.Holder.OnCopyAdvanced(site, request.Attempt, now), held);
-            return isGoingOn;
-        }
+        bool OnPart() => engine.Step(request.Attempt, (silo, attempt) => held.Holder.OnCopyAdvanced(site, attempt, silo.Now), held);
     }
 
     public void OnSilence(SiteId site, StoreRequest request, Exception error)
@@ -155,9 +148,6 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
     /// <summary>Cancels the calls to the arbiter, the probes and the batches.</summary>
     public void Stop() => _stopping.Cancel();
 
-    /// <inheritdoc/>
-    public void Dispose() => _stopping.Dispose();
-
     /// <summary>Format 1 cannot copy a group that another holder has turned into format 2.</summary>
     private async Task<bool> IsFormatTwoAsync(HeldGroup held) => engine.Format.IsTwo || (engine.Stores.OwnCells is { } own
         && await own.DescribeAsync(held.Group, held.Source, held.OwnershipLost).ConfigureAwait(false) is { IsFormatTwo: true });
@@ -167,10 +157,7 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         var ends = new CopyEnds(engine.Stores, site, held.Group, held.Source, engine.Options.Timings.JoinTimeout / 4, held.OwnershipLost)
         {
             Advanced = onPart,
-            Found = incarnation =>
-            {
-                lock (engine.Gate) held.Joiners[site] = incarnation;
-            },
+            Found = incarnation => held.Joiners[site] = incarnation,
             Overwriting = (incarnation, page) => engine.Cells.Presumed.BeforeCopyAsync(held, new(site, incarnation), page),
             Begun = copy =>
             {
@@ -187,8 +174,8 @@ internal sealed partial class OwnershipRequests(OwnershipEngine engine, IArbiter
         {
             if (reply is null)
             {
-                engine.Step(now => held.Holder.OnCopyFailed(site, request, now), held);
-                lock (engine.Gate) held.Joiners.Remove(site);
+                engine.Step(silo => held.Holder.OnCopyFailed(site, request, silo.Now), held);
+                held.Joiners.TryRemove(site, out _);
             }
         }
     }

@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Keeps calls from being lost with a silent silo, and from waiting for a site that is gone. Thread-safe.</summary>
-internal sealed class StalledPeers(OwnershipEngine engine)
+internal sealed class StalledPeers(IOwnership engine)
 {
     private readonly TaskCompletionSource?[] _stalls = new TaskCompletionSource?[engine.Options.Groups];
     private volatile bool _hasStalls;
@@ -15,11 +15,12 @@ internal sealed class StalledPeers(OwnershipEngine engine)
     public Task WhenResolved(GroupId group) => Volatile.Read(ref _stalls[group.Value])?.Task ?? Task.CompletedTask;
 
     /// <summary>Within a step.</summary>
-    public void Tick(MonotonicTime now)
+    public void Tick(SiloView silo)
     {
-        FollowHolders([.. engine.Machine.GroupsOfStalledHolders(now)]);
+        var now = silo.Now;
+        FollowHolders([.. silo.Machine.GroupsOfStalledHolders(now)]);
         foreach (var site in engine.Options.Sites)
-            if (site != engine.Site && engine.Machine.IsLost(site, now)) engine.AfterStep(() => engine.Stores.AbandonStalledCalls(site));
+            if (site != engine.Site && silo.Machine.IsLost(site, now)) silo.AfterStep(() => engine.Stores.AbandonStalledCalls(site));
     }
 
     private void FollowHolders(HashSet<GroupId> stalled)

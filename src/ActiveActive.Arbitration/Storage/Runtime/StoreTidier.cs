@@ -6,7 +6,7 @@ namespace ActiveActive.Arbitration;
 /// <summary>Has one site's store drop the expired results and deleted states of the groups held here.</summary>
 /// <remarks>It keeps one bounded request in flight, for as long as work is left. So it keeps up with writers, and never crowds them
 /// out.</remarks>
-internal sealed partial class StoreTidier(OwnershipEngine engine, SiteId site, ILogger logger)
+internal sealed partial class StoreTidier(IOwnership engine, SiteId site, ILogger logger)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AfterDeletion = TimeSpan.FromSeconds(1);
@@ -16,26 +16,27 @@ internal sealed partial class StoreTidier(OwnershipEngine engine, SiteId site, I
     private volatile bool _isRunning;
 
     /// <summary>Within a step: begins a round if a group is due.</summary>
-    public void Tick(MonotonicTime now)
+    public void Tick(SiloView silo)
     {
+        var now = silo.Now;
         if (_isRunning || !engine.Format.IsTwo || now - _lookedAt < AfterDeletion) return;
         _lookedAt = now;
         var expired = (engine.Clock.GetUtcNow() - engine.Options.ResultRetention).ToUnixTimeMilliseconds();
         var (visits, due) = (new Dictionary<HeldGroup, Visit>(), new Queue<(HeldGroup, StoreHolder, TidyCells)>());
-        foreach (var held in engine.Held.Values)
+        foreach (var held in silo.Held.Values)
         {
             if (!held.IsServing || held.Holder.Required.FirstOrDefault(member => member.Site == site) is not { } member) continue;
             // A copy starts over if a deletion is forgotten that it still needs.
             var graves = held.Holder.IsCopyAdvancing || held.Far.IsCopying(now) ? int.MaxValue : engine.Options.MaxKeptDeletions;
-            var everywhere = held.TrimmedEverywhere(engine.Machine.Members.Append(engine.Site));
-            var tidy = new TidyCells(expired, engine.Machine.HasFarSite ? Math.Min(everywhere, held.Far.Kept) : everywhere, graves);
+            var everywhere = held.TrimmedEverywhere(silo.Machine.Members.Append(engine.Site));
+            var tidy = new TidyCells(expired, silo.Machine.HasFarSite ? Math.Min(everywhere, held.Far.Kept) : everywhere, graves);
             visits[held] = _visits.TryGetValue(held, out var last) && !IsDue(held, last, tidy, now) ? last : new(now, tidy);
             if (visits[held].At == now) due.Enqueue((held, held.Source with { Incarnation = member.StoreIncarnation }, tidy));
             held.Results.Expire(expired);
         }
 
         (_visits, _isRunning) = (visits, due.Count > 0);
-        if (_isRunning) engine.AfterStep(() => _ = Task.Run(() => RunAsync(due)));
+        if (_isRunning) silo.AfterStep(() => _ = Task.Run(() => RunAsync(due)));
     }
 
     private static bool IsDue(HeldGroup held, Visit last, TidyCells next, MonotonicTime now) =>

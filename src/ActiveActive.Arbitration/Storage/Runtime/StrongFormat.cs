@@ -8,7 +8,7 @@ namespace ActiveActive.Arbitration;
 /// Which format this silo writes strong state in, and how large a state may therefore be. Format 2 begins once every silo of every site
 /// agrees, and never ends. Thread-safe.
 /// </summary>
-internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbiter, ILogger logger)
+internal sealed partial class StrongFormat(IOwnership engine, IArbiter arbiter, ILogger logger)
 {
     /// <summary>The most that releases with format 1 can be set to.</summary>
     private const int MostInFormatOne = 256 << 10;
@@ -81,15 +81,13 @@ internal sealed partial class StrongFormat(OwnershipEngine engine, IArbiter arbi
 
     public void OnListed(bool isAnswered)
     {
-        bool isNoted;
-        bool? agree;
-        lock (engine.Gate)
-        {
-            (isNoted, agree) = (engine.Machine.IsFormatTwoNoted, IsTwo ? true : engine.Machine.AllTakeFormatTwo(engine.Now));
-            // Later releases name the sites of their heartbeats in every session.
-            if (isAnswered) _hasEarlierRelease = engine.Machine.OtherSilos(engine.Now).Any(silo => silo.Record.HeartbeatSites is null);
-        }
+        var (isNoted, agree, hasEarlierRelease) = engine.Read(silo => (
+            silo.Machine.IsFormatTwoNoted,
+            IsTwo ? true : silo.Machine.AllTakeFormatTwo(silo.Now),
 
+            // Later releases name the sites of their heartbeats in every session.
+            silo.Machine.OtherSilos(silo.Now).Any(other => other.Record.HeartbeatSites is null)));
+        if (isAnswered) _hasEarlierRelease = hasEarlierRelease;
         if (!isNoted && (agree != true || !IsAllowed))
         {
             _missesSite = agree is null;

@@ -99,9 +99,11 @@ internal sealed class StrongMetrics
     public void Observe(WaitingWork waiting) => Meter.CreateObservableGauge(
         "activeactive.strong.waiting.fill", () => waiting.Fill, "1", "Memory of the work that waits, as a share of the most that may.");
 
-    public void Committed(TimeSpan elapsed) => _commit.Record(elapsed.TotalSeconds);
-
-    public void Batch(int operations) => _batch.Record(operations);
+    public void Committed(int operations, TimeSpan elapsed)
+    {
+        _batch.Record(operations);
+        _commit.Record(elapsed.TotalSeconds);
+    }
 
     /// <summary>Exports the stores' series.</summary>
     public void Expect(IEnumerable<SiteId> stores)

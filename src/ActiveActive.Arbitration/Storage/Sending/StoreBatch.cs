@@ -2,7 +2,7 @@ using ActiveActive.Protocol.Ownership;
 
 namespace ActiveActive.Arbitration;
 
-/// <summary>What goes to a store in one round trip: the appends of many groups, or any one write.</summary>
+/// <summary>What goes to a store in one round trip: the appends or the trims of many groups, or any one write.</summary>
 /// <param name="isShared">Whether it is sent as a batch, and so has room for more.</param>
 internal sealed class StoreBatch(bool isShared)
 {
@@ -21,7 +21,7 @@ internal sealed class StoreBatch(bool isShared)
     /// <summary>The hold of each write.</summary>
     public List<HeldGroup> Holds { get; } = [];
 
-    /// <summary>False if it only carries watermarks, or is a trim.</summary>
+    /// <summary>False if it only carries watermarks, or trims.</summary>
     public bool HasEntries { get; private set; }
 
     public bool IsTrim => Writes[0].Request.Kind == StoreRequestKind.Trim;
@@ -30,11 +30,11 @@ internal sealed class StoreBatch(bool isShared)
 
     public static bool MayShare(GroupAppend append) => append.Bytes <= LargestShared;
 
-    public static StoreBatch Of(HeldGroup held, GroupAppend write)
+    public static StoreBatch Of(HeldGroup held, GroupAppend write, bool isShared = false)
     {
-        var alone = new StoreBatch(isShared: false);
-        alone.Add(held, write);
-        return alone;
+        var batch = new StoreBatch(isShared);
+        batch.Add(held, write);
+        return batch;
     }
 
     public bool HasRoomFor(GroupAppend append) =>

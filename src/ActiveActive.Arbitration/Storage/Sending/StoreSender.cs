@@ -7,20 +7,21 @@ namespace ActiveActive.Arbitration;
 /// Sends all that a silo's holders write to one store of the in-sync sets. The appends of one step of the engine go in one batch, and its
 /// answers come back in one step. Used within those steps.
 /// </summary>
-internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requests, InSyncMember store)
+internal sealed class StoreSender(IOwnership engine, OwnershipRequests requests, InSyncMember store)
 {
     /// <summary>All groups are due at about the same time, and appends would wait behind them.</summary>
-    private const int TrimsAtOnce = 8;
+    private const int TrimsAtOnce = 16;
 
-    /// <summary>How long appends go alone after a batch was refused or has failed: one damaged log must not stop the others.</summary>
+    /// <summary>How long writes go alone after a batch was refused or has failed: one damaged log must not stop the others.</summary>
     private static readonly TimeSpan AloneFor = TimeSpan.FromSeconds(10);
 
     private readonly List<StoreBatch> _underWay = [];
-    private readonly Queue<StoreBatch> _trims = [];
+    private readonly Queue<(HeldGroup Held, GroupAppend Write)> _trims = [];
     private readonly HashSet<HeldGroup> _trimming = [];
     private StoreBatch? _open;
     private MonotonicTime _wroteAt = MonotonicTime.Never;
     private MonotonicTime? _aloneSince;
+    private MonotonicTime? _trimsAloneSince;
 
     public InSyncMember Store => store;
 
@@ -29,7 +30,8 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
 
     public bool IsOwn => store.Site == engine.Site;
 
-    public bool IsIdle => _underWay.Count + _trimming.Count + Ready.Count == 0 && _open is null && _aloneSince is null;
+    public bool IsIdle =>
+        _underWay.Count + _trimming.Count + Ready.Count == 0 && _open is null && (_aloneSince ?? _trimsAloneSince) is null;
 
     private IBatchedAppends? OwnBatches => DurableStrongStore.BatchesOf(engine.Stores.Own, store.StoreIncarnation);
 
@@ -42,47 +44,55 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
     }
 
     /// <summary>Takes an append, or a trim unless the hold's last is under way. It needs a <see cref="Send"/> in the same step.</summary>
-    public void Add(HeldGroup held, StoreRequest request, MonotonicTime now)
+    public void Add(HeldGroup held, StoreRequest request, SiloView silo)
     {
-        var write = new GroupAppend(held.Group, request);
         if (request.Kind == StoreRequestKind.Trim)
         {
-            if (_trimming.Add(held)) _trims.Enqueue(StoreBatch.Of(held, write));
+            if (_trimming.Add(held)) _trims.Enqueue((held, new(held.Group, held.Planned(store.Site, request))));
             return;
         }
 
         // What was added before goes first, since it may have this group's previous append.
+        var write = new GroupAppend(held.Group, request);
         var shares = StoreBatch.MayShare(write) && _aloneSince is null && (!IsOwn || OwnBatches is not null);
-        if (!shares || _open?.HasRoomFor(write) == false) SendOpen(now);
+        if (!shares || _open?.HasRoomFor(write) == false) SendOpen(silo);
         if (shares) (_open ??= new(isShared: true)).Add(held, write);
-        else Begin(StoreBatch.Of(held, write), now);
+        else Begin(StoreBatch.Of(held, write), silo);
     }
 
-    public void Send(MonotonicTime now)
+    public void Send(SiloView silo)
     {
-        SendOpen(now);
-        while (_trimming.Count - _trims.Count < TrimsAtOnce && _trims.TryDequeue(out var trim)) Begin(trim, now);
+        SendOpen(silo);
+        while (_trimming.Count - _trims.Count <= TrimsAtOnce / 2 && _trims.TryDequeue(out var first))
+        {
+            var batch = StoreBatch.Of(first.Held, first.Write, isShared: _trimsAloneSince is null);
+            while (batch is { IsShared: true, Writes.Count: < TrimsAtOnce / 2 }
+                && _trims.TryPeek(out var next) && batch.HasRoomFor(next.Write))
+                batch.Add(next.Held, _trims.Dequeue().Write);
+            Begin(batch, silo);
+        }
     }
 
     /// <summary>A holder sees only its own appends. It would take a store that works through a queue for silent, and repeat them.</summary>
     public void Tick(MonotonicTime now)
     {
         if (now - _aloneSince >= AloneFor) _aloneSince = null;
+        if (now - _trimsAloneSince >= AloneFor) _trimsAloneSince = null;
         foreach (var batch in _underWay.Where(batch => batch.HasEntries))
             foreach (var held in batch.Holds) held.Holder.OnStoreBusy(store.Site, _wroteAt);
     }
 
-    private void SendOpen(MonotonicTime now)
+    private void SendOpen(SiloView silo)
     {
-        if (_open is not null) Begin(_open, now);
+        if (_open is not null) Begin(_open, silo);
         _open = null;
     }
 
-    private void Begin(StoreBatch batch, MonotonicTime now)
+    private void Begin(StoreBatch batch, SiloView silo)
     {
-        batch.SentAt = now;
+        batch.SentAt = silo.Now;
         _underWay.Add(batch);
-        engine.AfterStep(() => _ = SendAsync(batch));
+        silo.AfterStep(() => _ = SendAsync(batch));
     }
 
     /// <summary>Outside the engine's lock.</summary>
@@ -100,34 +110,38 @@ internal sealed class StoreSender(OwnershipEngine engine, OwnershipRequests requ
             replies = [];
         }
 
-        engine.Step(now => OnEnded(batch, replies, now), CollectionsMarshal.AsSpan(batch.Holds));
+        engine.Step(silo => OnEnded(batch, replies, silo), CollectionsMarshal.AsSpan(batch.Holds));
     }
 
-    private async Task<LogReply[]?> WriteSharedAsync(StoreBatch batch) => IsOwn
-        ? await OwnBatches!.AppendAsync(batch.Writes, requests.Stopping).ConfigureAwait(false)
-        : await engine.Stores.AppendAsync(store.Site, batch.Writes, engine.Options.Timings.BusyPatience, requests.Stopping)
-            .ConfigureAwait(false);
+    private async Task<LogReply[]?> WriteSharedAsync(StoreBatch batch)
+    {
+        if (!IsOwn)
+            return await engine.Stores.WriteAsync(store.Site, batch.Writes, engine.Options.Timings.BusyPatience, requests.Stopping)
+                .ConfigureAwait(false);
+        return await (batch.IsTrim
+            ? Task.WhenAll(batch.Writes.Select(trim => engine.Stores.Own.ExecuteAsync(trim.Group, trim.Request, requests.Stopping)))
+            : OwnBatches!.AppendAsync(batch.Writes, requests.Stopping)).ConfigureAwait(false);
+    }
 
     private async Task<LogReply[]?> WriteAloneAsync(StoreBatch batch)
     {
         var (held, request) = (batch.Holds[0], batch.Writes[0].Request);
-        var reply = IsOwn
-            ? engine.Stores.Own.ExecuteAsync(held.Group, request, held.OwnershipLost)
-            : engine.Stores.CallAsync(store.Site, held.Group, request, engine.Options.Timings.BusyPatience, held.OwnershipLost);
-        return [await reply.ConfigureAwait(false)];
+        var patience = engine.Options.Timings.BusyPatience;
+        return [await engine.Stores.ExecuteAsync(store.Site, held.Group, request, held.OwnershipLost, patience).ConfigureAwait(false)];
     }
 
     /// <param name="batch">What was sent.</param>
     /// <param name="replies">None if the store was silent; null if its site takes no batches.</param>
-    /// <param name="now">The present.</param>
-    private void OnEnded(StoreBatch batch, LogReply[]? replies, MonotonicTime now)
+    /// <param name="silo">The step.</param>
+    private void OnEnded(StoreBatch batch, LogReply[]? replies, SiloView silo)
     {
+        var now = silo.Now;
         _underWay.Remove(batch);
-        if (batch.IsTrim) _trimming.Remove(batch.Holds[0]);
-        if (replies is null || (replies is [] && batch.Writes.Count > 1)) _aloneSince = now;
+        if (batch.IsTrim) _trimming.ExceptWith(batch.Holds);
+        if (replies is null || (replies is [] && batch.Writes.Count > 1)) (batch.IsTrim ? ref _trimsAloneSince : ref _aloneSince) = now;
         if (replies is null)
         {
-            foreach (var (held, write) in batch.Holds.Zip(batch.Writes)) Add(held, write.Request, now);
+            foreach (var (held, write) in batch.Holds.Zip(batch.Writes)) Add(held, write.Request, silo);
             return;
         }
 

@@ -6,7 +6,7 @@ namespace ActiveActive.Arbitration;
 /// A silo's <see cref="StoreSender"/>s. The local store sets the pace: whenever it has room, all holders make appends of the entries that
 /// have come meanwhile, and the same go to the other stores. Used within the engine's steps.
 /// </summary>
-internal sealed class StoreSenders(OwnershipEngine engine, OwnershipRequests requests)
+internal sealed class StoreSenders(IOwnership engine, OwnershipRequests requests)
 {
     private readonly List<StoreSender> _senders = [];
     private readonly List<HeldGroup> _flushing = [];
@@ -16,8 +16,8 @@ internal sealed class StoreSenders(OwnershipEngine engine, OwnershipRequests req
         send.Request.Kind is StoreRequestKind.Append or StoreRequestKind.Trim
         && held.Holder.Requires(send.Site, send.Request.StoreIncarnation);
 
-    public void Add(HeldGroup held, SendToStore send, MonotonicTime now) =>
-        SenderOf(send.Site, send.Request.StoreIncarnation).Add(held, send.Request, now);
+    public void Add(HeldGroup held, SendToStore send, SiloView silo) =>
+        SenderOf(send.Site, send.Request.StoreIncarnation).Add(held, send.Request, silo);
 
     /// <summary>A holder has entries for its next append.</summary>
     public void OnReady(HeldGroup held) => SenderOf(engine.Site, held.Source.Incarnation).Ready.Add(held);
@@ -39,12 +39,12 @@ internal sealed class StoreSenders(OwnershipEngine engine, OwnershipRequests req
     }
 
     /// <summary>At the end of a step. The local stores come last, so that no append that their answers cause overtakes these.</summary>
-    public void Send(MonotonicTime now)
+    public void Send(SiloView silo)
     {
         foreach (var sender in _senders)
-            if (!sender.IsOwn) sender.Send(now);
+            if (!sender.IsOwn) sender.Send(silo);
         foreach (var sender in _senders)
-            if (sender.IsOwn) sender.Send(now);
+            if (sender.IsOwn) sender.Send(silo);
     }
 
     /// <summary>Before the holders look at the time.</summary>

@@ -10,7 +10,7 @@ namespace ActiveActive.Arbitration;
 /// Keeps a silo from starting whose settings do not fit the sites that run. While the arbiter is away nothing is checked: replicated state
 /// works without it.
 /// </summary>
-internal sealed partial class SiteAdmission(OwnershipEngine engine, IArbiter arbiter, ILogger logger)
+internal sealed partial class SiteAdmission(IOwnership engine, IArbiter arbiter, ILogger logger)
 {
     /// <summary>A silo whose store was emptied renews for a moment longer, and then marks that store.</summary>
     private const int Looks = 3;

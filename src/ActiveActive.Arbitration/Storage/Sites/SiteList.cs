@@ -4,7 +4,7 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <inheritdoc cref="ISiteList"/>
-internal sealed class SiteList(OwnershipEngine engine, IArbiter arbiter) : ISiteList
+internal sealed class SiteList(IOwnership engine, IArbiter arbiter) : ISiteList
 {
     private const int Attempts = 5;
 

@@ -7,7 +7,7 @@ namespace ActiveActive.Arbitration;
 /// Holds a silo's start back while the others serve without the arbiter (S6). It knows no owners, and would fail its share of the calls.
 /// </summary>
 /// <remarks>Heartbeats reach a store only through a silo of its site. So a site's only silo is never held back for long.</remarks>
-internal sealed partial class StartDuringOutage(OwnershipEngine engine, IArbiter arbiter, ILogger logger)
+internal sealed partial class StartDuringOutage(IOwnership engine, IArbiter arbiter, ILogger logger)
 {
     private const int WatchedGroups = 16;
     private const int MostBytes = 4 << 20;

@@ -13,39 +13,30 @@ public sealed class AppendLane : IBatchedAppends
 
     private readonly Func<IReadOnlyList<GroupAppend>, Task<LogReply[]>> _append;
     private readonly StoreLane<Batch, LogReply[]> _lane;
-    private long _queued;
 
     /// <param name="append">Makes one round trip.</param>
     /// <param name="atOnce">How many may be under way.</param>
     public AppendLane(Func<IReadOnlyList<GroupAppend>, Task<LogReply[]>> append, int atOnce)
     {
         _append = append;
-        _lane = new(RunAsync, Bounds, atOnce);
+        _lane = new(RunAsync, Bounds, atOnce) { SendsAtOnce = true };
     }
 
     /// <inheritdoc/>
     public Task<LogReply[]> AppendAsync(IReadOnlyList<GroupAppend> appends, CancellationToken cancellationToken) =>
-        _lane.RunAsync(new(Interlocked.Increment(ref _queued), appends)).WaitAsync(cancellationToken);
+        _lane.RunAsync(new(appends)).WaitAsync(cancellationToken);
 
     private async Task<IReadOnlyList<LogReply[]>> RunAsync(IReadOnlyList<Batch> batches)
     {
         if (batches is [var only]) return [await _append(only.Appends).ConfigureAwait(false)];
-
-        // The lane's sorting by partition does not keep the order.
-        int[] order = [.. Enumerable.Range(0, batches.Count).OrderBy(i => batches[i].Number)];
-        var replies = await _append([.. order.SelectMany(i => batches[i].Appends)]).ConfigureAwait(false);
+        var replies = await _append([.. batches.SelectMany(batch => batch.Appends)]).ConfigureAwait(false);
         var split = new LogReply[batches.Count][];
-        var first = 0;
-        foreach (var i in order)
-        {
+        for (int i = 0, first = 0; i < split.Length; first += split[i++].Length)
             split[i] = replies[first..(first + batches[i].Appends.Count)];
-            first += split[i].Length;
-        }
-
         return split;
     }
 
-    private readonly record struct Batch(long Number, IReadOnlyList<GroupAppend> Appends) : IStoreRequest
+    private readonly record struct Batch(IReadOnlyList<GroupAppend> Appends) : IStoreRequest
     {
         public int Partition => 0;
 

@@ -23,16 +23,15 @@ public readonly struct GroupAppend(GroupId group, StoreRequest request)
 {
     public GroupId Group => group;
 
-    public StoreRequest Request => request;
+    public StoreRequest Request { get; } = request;
 
     /// <summary>The size of its entries.</summary>
-    internal int Bytes
+    internal int Bytes { get; } = SizeOf(request.Entries);
+
+    private static int SizeOf(IReadOnlyList<LogEntry> entries)
     {
-        get
-        {
-            var bytes = 0;
-            for (var i = 0; i < request.Entries.Count; i++) bytes += request.Entries[i].Body.Length;
-            return bytes;
-        }
+        var bytes = 0;
+        for (var i = 0; i < entries.Count; i++) bytes += entries[i].Body.Length;
+        return bytes;
     }
 }

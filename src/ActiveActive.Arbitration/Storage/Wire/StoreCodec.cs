@@ -265,4 +265,7 @@ internal enum StoreCallKind : byte
 
     /// <summary>Appends of one silo to many logs. Release 0.2.0 refuses it, and then gets each by itself.</summary>
     Appends = 7,
+
+    /// <summary>The same for trims, with their plans.</summary>
+    Trims = 8,
 }

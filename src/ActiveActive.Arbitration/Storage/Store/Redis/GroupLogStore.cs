@@ -1,7 +1,6 @@
-using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Globalization;
-using System.Text;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Store;
 using StackExchange.Redis;
@@ -20,12 +19,13 @@ public sealed class GroupLogStore
     /// <summary>Maximum entries per request. Trimming keeps the log itself shorter.</summary>
     public const int MaxEntries = 2_000;
 
-    /// <summary>The first attempt may only learn the cells; another is needed when somebody else trims meanwhile.</summary>
-    private const int MaxTrimAttempts = 4;
+    /// <summary>One attempt may only learn the generation, and one the entries. Somebody else may trim meanwhile.</summary>
+    private const int MaxTrimAttempts = 5;
 
     private readonly ScriptedStore _store;
     private readonly StrongKeys _keys;
     private readonly StoreScript _script;
+    private readonly ConcurrentDictionary<GroupId, string> _generations = new();
 
     /// <summary>Creates the access.</summary>
     /// <param name="store">The store; must have been connected with <see cref="Script"/>.</param>
@@ -53,14 +53,7 @@ public sealed class GroupLogStore
     {
         ArgumentNullException.ThrowIfNull(request);
         ArgumentException.ThrowIfNullOrEmpty(incarnation);
-        if (request.Entries.Count > MaxEntries || request.Copy.Entries.Count > MaxEntries)
-            throw new ArgumentException(
-                $"at most {MaxEntries} entries fit into one request; trim the log or send less at a time.", nameof(request));
-        if (request.Kind == StoreRequestKind.Trim)
-            return await TrimAsync(group, request, incarnation, new(), cancellationToken).ConfigureAwait(false);
-        var answer = await _store.RunAsync(_script, [_keys.Log(group)], Arguments(request, incarnation), cancellationToken)
-            .ConfigureAwait(false);
-        return Reply((RedisResult[])answer!, request);
+        return await RunAsync(group, request, cancellationToken, incarnation).ConfigureAwait(false);
     }
 
     /// <summary>The store incarnation that the field <c>i</c> of a group's hash names, in any format.</summary>
@@ -77,30 +70,52 @@ public sealed class GroupLogStore
         new StoreRequest(2, StoreRequestKind.Install, default, string.Empty) { StoreIncarnation = incarnation, Attempt = 1 },
     ];
 
-    /// <summary>
-    /// A script may only touch declared keys, and only the log knows which cells the trimmed entries belong to. It names any others.
-    /// </summary>
-    internal async Task<LogReply> TrimAsync(
-        GroupId group, StoreRequest request, string incarnation, TrimGuess guess, CancellationToken cancellationToken)
+    /// <summary>The same. Only a join needs the incarnation.</summary>
+    internal async Task<LogReply> RunAsync(
+        GroupId group, StoreRequest request, CancellationToken cancellationToken, string incarnation = "")
     {
-        var (generation, cells) = guess.For(request.Trim);
+        if (request.Entries.Count > MaxEntries || request.Copy.Entries.Count > MaxEntries)
+            throw new ArgumentException(
+                $"at most {MaxEntries} entries fit into one request; trim the log or send less at a time.", nameof(request));
+        if (request.Kind == StoreRequestKind.Trim) return await TrimAsync(group, request, cancellationToken).ConfigureAwait(false);
+        var answer = await _store.RunAsync(_script, [_keys.Log(group)], Arguments(request, incarnation), cancellationToken)
+            .ConfigureAwait(false);
+        return Reply((RedisResult[])answer!, request);
+    }
+
+    /// <summary>Plans a trim of the entries that the script has answered with.</summary>
+    private static TrimPlan Plan(GroupId group, RedisResult[] answer)
+    {
+        try
+        {
+            var entries = answer.Skip(7).Select((entry, i) => Decode((byte[])entry!, (long)answer[2] + 1 + i));
+            return TrimPlan.Of([.. entries.Select(entry => (entry, CommitBody.Decode(entry.Body)))]);
+        }
+        catch (FormatException error)
+        {
+            throw new StoreException(CallOutcome.NotApplied, $"the log of group {group} cannot be trimmed: {error.Message}", error);
+        }
+    }
+
+    /// <summary>The script follows the holder's plan. If none fits the log, it answers with the entries to make one of.</summary>
+    private async Task<LogReply> TrimAsync(GroupId group, StoreRequest request, CancellationToken cancellationToken)
+    {
+        // A plan that is made here holds only until the log is replaced, which takes another attempt to join.
+        var (plan, join) = (request.Plan, "");
         for (var attempt = 0; attempt < MaxTrimAttempts; attempt++)
         {
+            var generation = _generations.GetValueOrDefault(group, "");
+            List<RedisValue> arguments = [.. Arguments(request with { Trim = plan?.To ?? request.Trim }, ""), generation, join];
+            TrimArguments.Add(arguments, plan);
             RedisKey[] keys =
             [
                 _keys.Log(group), _keys.Generations(group), .. _keys.Set(group, generation),
-                .. cells.Select(c => _keys.Cell(group, generation, c)),
+                .. _keys.Cells(group, generation, plan?.Cells.Select(cell => cell.Name) ?? []),
             ];
-            RedisValue[] arguments = [.. Arguments(request, incarnation), generation, .. cells.Select(c => (RedisValue)c)];
-            var answer = (RedisResult[])(await _store.RunAsync(_script, keys, arguments, cancellationToken).ConfigureAwait(false))!;
-            if ((string?)answer[0] != "cells")
-            {
-                var reply = Reply(answer, request);
-                guess.OnTrimmed(generation, reply.Confirmed);
-                return reply;
-            }
-
-            (generation, cells) = ((string)answer[5]!, [.. answer.Skip(6).Select(name => (string)name!)]);
+            var answer = (RedisResult[])(await _store.RunAsync(_script, keys, [.. arguments], cancellationToken).ConfigureAwait(false))!;
+            if ((string?)answer[0] != "plan") return Reply(answer, request);
+            _generations[group] = (string)answer[5]!;
+            if (answer.Length > 7) (plan, join) = (Plan(group, answer), (string)answer[6]!);
         }
 
         // Others are trimming concurrently; the fence's holder retries anyway.
@@ -168,12 +183,18 @@ public sealed class GroupLogStore
     /// <summary>Operation and body of an entry: what makes two entries the same operation, compared by the store byte by byte.</summary>
     internal static RedisValue Encode(LogEntry entry)
     {
-        var operation = Encoding.UTF8.GetBytes(entry.Operation.Value);
-        var bytes = new byte[2 + operation.Length + entry.Body.Length];
-        BinaryPrimitives.WriteUInt16LittleEndian(bytes, (ushort)operation.Length);
-        operation.CopyTo(bytes, 2);
-        entry.Body.CopyTo(bytes.AsMemory(2 + operation.Length));
+        var bytes = new byte[BodyWriter.SizeOf(entry.Operation.Value) + entry.Body.Length];
+        Write(entry, bytes);
         return bytes;
+    }
+
+    /// <returns>How many bytes that has taken.</returns>
+    internal static int Write(LogEntry entry, Span<byte> to)
+    {
+        var writer = new BodyWriter(to);
+        writer.Text(entry.Operation.Value);
+        writer.Raw(entry.Body.Span);
+        return writer.Written;
     }
 
     /// <summary>An entry as stored in the hash: epoch in decimal, a colon, operation and body.</summary>

@@ -16,19 +16,20 @@ internal sealed class RedisStrongData : IStrongData
     private readonly StrongKeys _keys;
     private readonly GroupLogStore _logs;
     private readonly GroupAppends? _appends;
+    private readonly CellReads? _reads;
     private readonly RedisCells _cells;
 
     public RedisStrongData(ScriptedStore store, StrongKeys keys, int groups, bool scriptsSpanGroups)
     {
         (_store, _keys, _logs, _cells) = (store, keys, new(store, keys), new(store, keys));
         // A cluster shards the groups across its servers, and a script runs on one server.
-        _appends = scriptsSpanGroups && !store.IsClustered ? new(store, _logs, keys, groups) : null;
+        if (scriptsSpanGroups && !store.IsClustered) (_appends, _reads) = (new(store, _logs, keys, groups), new(store, keys));
     }
 
     public static StoreScript[] Scripts =>
     [
         GroupLogStore.Script, GroupAppends.Script, Read, Receive, RedisMarks.Mark, RedisCells.Change, RedisCells.Query, RedisLeftovers.Drop,
-        RedisLeftovers.Sweep,
+        RedisLeftovers.Sweep, CellReads.Script,
     ];
 
     public IStoreSession Session => _store;
@@ -56,6 +57,8 @@ internal sealed class RedisStrongData : IStrongData
 
     public async Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken)
     {
+        var shared = _reads?.TryReadAsync(group, holder, _cells.GenerationOf(group), name, cancellationToken);
+        if (shared is not null && await shared.ConfigureAwait(false) is { } cell) return cell.Whole();
         var (_, cells) = await ReadAsync(group, holder, [name], cancellationToken).ConfigureAwait(false);
         return cells?[0].Whole();
     }

@@ -26,6 +26,13 @@ public sealed record StrongKeys(string ServiceId)
     /// <summary>One cell: value, position and results of one grain's state.</summary>
     public RedisKey Cell(GroupId group, string generation, string cell) => $"{Tag(group)}/cell/{generation}/{cell}";
 
+    /// <summary>The same for many, which share the bytes of their beginning.</summary>
+    internal IEnumerable<RedisKey> Cells(GroupId group, string generation, IEnumerable<string> cells)
+    {
+        RedisKey prefix = (byte[])Cell(group, generation, "")!;
+        return cells.Select(cell => prefix.Append(cell));
+    }
+
     /// <summary>The keys of one generation besides its cells, in the order of <c>set_at</c> in <c>group-format.lua</c>.</summary>
     internal RedisKey[] Set(GroupId group, string generation) =>
     [

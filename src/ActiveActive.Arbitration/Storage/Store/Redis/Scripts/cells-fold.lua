@@ -1,52 +1,34 @@
--- Moves entries of a log into the cells and records beneath it; see CommitBody for their form. Stands between group-format.lua and group-log.lua.
+-- Moves entries of a log into the cells and records beneath it, as a TrimPlan says. Stands between group-format.lua and group-log.lua.
+-- A slice of an entry is three arguments: its place, and the first and last byte for string.sub. The plan is, after the fields of the entries:
+--   per cell its name, the slice of its last state, and its number of steps; then each step's kind, operation and slice
+--   the number of batches; per batch its place and number of records, and per record its key and slice
+--   each term with its first place
 local function epoch_of(entry) return number(string.sub(entry, 1, string.find(entry, ':', 1, true) - 1)) end
 
--- The cell that an entry names, where the body goes on, and its term if it is in format 2. Nil for a format that this script does not know.
-local function cell_in(entry)
-  local p = string.find(entry, ':', 1, true) + 1
-  p = p + 2 + u16(entry, p)
-  local format, term = string.byte(entry, p), nil
-  if format == 2 then term, p = string.sub(entry, p + 1, p + 12), p + 12 elseif format ~= 1 then return nil end
-  local last = p + 2 + u16(entry, p + 1)
-  return string.sub(entry, p + 3, last), last + 1, term
+local function slice(log, read, at)
+  local place = ARGV[at]
+  read[place] = read[place] or redis.call('HGET', log, 'x' .. place)
+  return string.sub(read[place], ARGV[at + 1], ARGV[at + 2])
 end
 
--- Adds to a cell's changes what an entry makes of it: of each result the last word counts, of the state the last whole one and the patches after it.
-local function change(cell, entry, p, place, is_two, batch)
-  local count = u16(entry, p)
-  p = p + 2
-  for _ = 1, count do
-    local id = u16(entry, p)
-    local record = u32(entry, p + 2 + id)
-    if id > 0 then cell.results['o' .. string.sub(entry, p + 2, p + 1 + id)] = string.sub(entry, p + 6 + id, p + 5 + id + record) end
-    p = p + 6 + id + record
+-- What some steps make of a cell that is stored up to a place, with so many patches: of each result the last word counts.
+local function change(log, read, at, steps, stored, patches)
+  local cell = {results = {}, fields = {}, patches = patches, had = patches}
+  for step = at, at + 5 * (steps - 1), 5 do
+    local kind, is_new = ARGV[step], tonumber(ARGV[step + 2]) > stored
+    if kind == '3' or kind == '4' then
+      cell.results['o' .. ARGV[step + 1]] = kind == '3' and slice(log, read, step + 2)
+    elseif is_new then
+      cell.patches = kind == '1' and 0 or cell.patches + 1
+      add(cell.fields, kind == '1' and 's' or 'd' .. text(cell.patches), slice(log, read, step + 2))
+    end
   end
-  count = u16(entry, p)
-  p = p + 2
-  for _ = 1, count do
-    local id = u16(entry, p)
-    cell.results['o' .. string.sub(entry, p + 2, p + 1 + id)] = false
-    p = p + 2 + id
-  end
-  local is_patch = is_two and string.byte(entry, p) == 1
-  if is_two then p = p + 1 end
-  local step = {entry = entry, first = p + 4, last = p + 3 + u32(entry, p), place = place}
-  if is_patch then cell.patches[#cell.patches + 1] = step else cell.whole, cell.patches = step, {} end
-  cell.place = place
-  if not is_two then return end
-  count, p = u16(entry, step.last + 1), step.last + 3
-  for _ = 1, count do
-    local length = u32(entry, p + 16)
-    batch.keys[#batch.keys + 1] = string.sub(entry, p, p + 15)
-    batch.records[#batch.keys] = string.sub(entry, p + 20, p + 19 + length)
-    batch.bytes = batch.bytes + length
-    p = p + 20 + length
-  end
+  return cell
 end
 
 -- Results come before the state that shows them, or with it. Place, state and patches are one write.
-local function write(key, cell)
-  local kept, forgotten = {}, {}
+local function write(key, place, cell)
+  local kept, forgotten, spent = {}, {}, {}
   for result, record in pairs(cell.results) do
     if record then add(kept, result, record) else forgotten[#forgotten + 1] = result end
   end
@@ -55,80 +37,67 @@ local function write(key, cell)
     kept = {}
   end
   in_blocks('HDEL', key, forgotten)
-  local count, spent = cell.count, {}
-  if cell.stored < cell.place then
-    add(kept, 'p', text(cell.place))
-    if cell.whole and cell.whole.place > cell.stored then
-      add(kept, 's', string.sub(cell.whole.entry, cell.whole.first, cell.whole.last))
-      count = 0
-    end
-    for _, patch in ipairs(cell.patches) do
-      if patch.place > cell.stored then
-        count = count + 1
-        add(kept, 'd' .. text(count), string.sub(patch.entry, patch.first, patch.last))
-      end
-    end
-    if count ~= cell.count then add(kept, 'n', text(count)) end
-    for k = count + 1, cell.count do spent[#spent + 1] = 'd' .. text(k) end
-  end
+  if #cell.fields > 0 then add(kept, 'p', place) end
+  for _, field in ipairs(cell.fields) do kept[#kept + 1] = field end
+  if cell.patches ~= cell.had then add(kept, 'n', text(cell.patches)) end
+  for k = cell.patches + 1, cell.had do spent[#spent + 1] = 'd' .. text(k) end
   if #kept > 0 then redis.call('HSET', key, unpack(kept)) end
   in_blocks('HDEL', key, spent)
 end
 
--- Says which cells some entries belong to, and whether one of them is in format 2; or nil and the number of one that cannot be read.
-local function survey(entries)
-  local found = {names = {}, cells = {}, steps = {}, is_two = false}
-  for k, entry in ipairs(entries) do
-    local name, p, term = cell_in(entry)
-    if not name then return nil, k end
-    if not found.cells[name] then
-      found.cells[name] = {results = {}, patches = {}}
-      found.names[#found.names + 1] = name
-    end
-    found.steps[k] = {entry = entry, cell = found.cells[name], p = p, term = term}
-    found.is_two = found.is_two or term ~= nil
-  end
-  return found
-end
-
 -- Repeating it is harmless: a state never goes back. The indexes are written first, so they may name too much but never miss anything.
-local function fold(found, from, set, known, is_two)
-  local batches, batch = {}, {keys = {}, records = {}, bytes = 0}
-  for k, step in ipairs(found.steps) do
-    change(step.cell, step.entry, step.p, from + k - 1, step.term ~= nil, batch)
-    if #batch.keys >= 512 or batch.bytes >= 131072 or k == #found.steps then
-      batch.place = text(from + k - 1)
-      batches[#batches + 1], batch = batch, {keys = {}, records = {}, bytes = 0}
+-- Answers where the plan's terms begin.
+local function fold(log, set, first, count, is_two)
+  local wanted, read, states, cells, index, changes, graves, aging = {}, {}, {}, {}, {}, {}, {}, {}
+  for k = 1, count do wanted[k] = 'x' .. ARGV[first + 5 * k - 4] end
+  local entries, at = values_of(log, wanted), first + 5 * count
+  for k = 1, count do
+    local own = first + 5 * k - 5
+    local name, place, steps = ARGV[own], ARGV[own + 1], ARGV[own + 4]
+    local head = redis.call('HMGET', KEYS[9 + k], 'p', 'n')
+    local stored, patches = head[1] and tonumber(head[1]) or 0, head[2] and tonumber(head[2]) or 0
+    local ahead = stored - tonumber(place)
+    if steps ~= '0' then
+      read[place] = entries[k]
+      cells[k], at = change(log, read, at, tonumber(steps), stored, patches), at + 5 * tonumber(steps)
+      if next(cells[k].results) then add(aging, '0', name) end
+    elseif ahead < 0 then
+      states[k] = string.sub(entries[k], ARGV[own + 2], ARGV[own + 3])
+      if patches > 0 then cells[k] = {results = {}, fields = {'s', states[k]}, patches = 0, had = patches} end
     end
-  end
-  local index, changes, graves = {}, {}, {}
-  for _, name in ipairs(found.names) do
-    local cell = found.cells[name]
-    local stored = redis.call('HMGET', known[name], 'p', 'n')
-    cell.stored, cell.count = number(stored[1]), number(stored[2])
-    add(index, 0, name)
-    if is_two then
-      add(changes, text(math.max(cell.place, cell.stored)), name)
-      if cell.place >= cell.stored and #cell.patches == 0 and cell.whole.last < cell.whole.first then add(graves, text(cell.place), name) end
-      if next(cell.results) then redis.call('ZADD', set.aging, 'NX', 0, name) end
-    end
+    if not head[1] then add(index, '0', name) end
+    changes[2 * k - 1], changes[2 * k] = ahead > 0 and head[1] or place, name
+    -- A patch is never empty.
+    if ahead <= 0 and ARGV[own + 3] == '0' then add(graves, place, name) end
   end
   in_blocks('ZADD', set.index, index)
-  in_blocks('ZADD', set.changes, changes)
-  in_blocks('ZADD', set.graves, graves)
-  for _, each in ipairs(batches) do put_batch(set, each.place, each.keys, each.records) end
-  for _, name in ipairs(found.names) do write(known[name], found.cells[name]) end
+  if is_two then
+    for k = 2, #aging, 2 do redis.call('ZADD', set.aging, 'NX', 0, aging[k]) end
+    in_blocks('ZADD', set.changes, changes)
+    in_blocks('ZADD', set.graves, graves)
+  end
+  local batches = tonumber(ARGV[at])
+  at = at + 1
+  for _ = 1, batches do
+    local keys, records = {}, {}
+    for r = 1, tonumber(ARGV[at + 1]) do keys[r], records[r] = ARGV[at + 4 * r - 2], slice(log, read, at + 4 * r - 1) end
+    put_batch(set, ARGV[at], keys, records)
+    at = at + 2 + 4 * #keys
+  end
+  for k = 1, count do
+    local place = ARGV[first + 5 * k - 4]
+    if cells[k] then write(KEYS[9 + k], place, cells[k]) elseif states[k] then redis.call('HSET', KEYS[9 + k], 'p', place, 's', states[k]) end
+  end
+  return at
 end
 
 -- The lineage and its last term after the entries; see Lineage.
-local function lineage_after(found, from, lineage, last)
-  for k, step in ipairs(found.steps) do
-    local term = step.term or '#' .. text(epoch_of(step.entry))
-    if term ~= last then
-      lineage, last = lineage .. term .. ':' .. text(from + k - 1) .. ',', term
+local function lineage_after(terms, lineage, last)
+  for at = terms, #ARGV, 2 do
+    if ARGV[at] ~= last then
+      lineage, last = lineage .. ARGV[at] .. ':' .. ARGV[at + 1] .. ',', ARGV[at]
       if #lineage > 8000 then lineage = string.sub(lineage, string.find(lineage, ',', 4001, true) + 1) end
     end
   end
   return lineage, last
 end
-

@@ -6,12 +6,13 @@
 -- ARGV: request, store incarnation meant, epoch, nonce, then by request:
 --   fence   nothing
 --   append  after, committed, trimmable, then per entry its operation and body
---   trim    up to, generation of the cells meant, names of KEYS[10]…
+--   trim    up to, generation of the cells meant, the attempt to join that the plan was made under or ''; then, if there is a plan: the place that it
+--           follows, '1' if it has format 2, number of cells, the field of each entry, and the rest as cells-fold.lua says
 --   join    attempt, incarnation of the store as its admission settled it
 --   install attempt, at least, base, epoch there, committed, then per entry its epoch and its operation and body
 --   complete  as install, and before the entries the name of the copy in format 2 that it installs, horizon, lineage
--- Answers {status, incarnation, confirmed, epoch there, committed}; an accepted fence also base, epoch there and every entry. A trim to which other cells
--- belong than were named changes nothing and answers 'cells', with the generation and their names behind the five.
+-- Answers {status, incarnation, confirmed, epoch there, committed}; an accepted fence also base, epoch there and every entry. A trim that needs another
+-- generation changes nothing and answers 'plan', with the generation and the attempt behind the five; one that needs another plan also with the entries.
 -- Fields: i incarnation; e, n fence; c committed; b base, be its epoch, tb epoch that trimmed; l last; t trimmable; j attempt to join, r whether it
 -- receives, rf first place received; g as b, for scripts of earlier versions; sg generation of the cells; x1, x2, … entries 'epoch:operation and body'; y<epoch>.<attempt>.<place> entries received for that
 -- attempt to join, so that what an earlier attempt left behind is never taken for this one's
@@ -132,37 +133,32 @@ if request == 'append' then
 end
 
 if request == 'trim' then
-  local upto, last, bytes, spent = b, math.min(number(ARGV[5]), t, b + 500), 0, {}
-  while upto < last and bytes < 8388608 do
-    upto = upto + 1
-    spent[#spent + 1] = 'x' .. text(upto)
-    bytes = bytes + redis.call('HSTRLEN', key, spent[#spent])
-  end
+  local upto = math.min(number(ARGV[5]), t, b + 500)
   if upto <= b or r or (two and head[14] ~= '') then return finish('ok', b) end
-  local found, unknown = survey(values_of(key, spent))
-  if not found then return redis.error_reply('ERR place ' .. text(b + unknown) .. ' has a format this script does not know') end
-  local known, missing = {}, ARGV[6] ~= sg
-  for k = 7, #ARGV do known[ARGV[k]] = KEYS[k + 3] end
-  for _, name in ipairs(found.names) do missing = missing or not known[name] end
-  if missing then
-    local answer = finish('cells', b)
-    answer[6] = sg
-    for _, name in ipairs(found.names) do answer[#answer + 1] = name end
+  local fits = ARGV[8] == text(b) and upto == number(ARGV[5]) and (ARGV[7] == '' or ARGV[7] == text(j))
+  if not fits or ARGV[6] ~= sg then
+    local answer, bytes = finish('plan', b), 0
+    answer[6], answer[7] = sg, text(j)
+    for at = b + 1, fits and b or upto do
+      if bytes >= 8388608 then break end
+      answer[#answer + 1] = entry_at(at)
+      bytes = bytes + #answer[#answer]
+    end
     return answer
   end
-  if found.is_two and not two then
+  if ARGV[9] == '1' and not two then
     two = true
     redis.call('HSET', key, 'i', MARK .. i, unpack(format_two(b, be)))
   end
   redis.call('ZADD', KEYS[2], 0, sg)
-  fold(found, b + 1, set_at(3), known, two)
+  local terms = fold(key, set_at(3), 11 + upto - b, tonumber(ARGV[10]), two)
   if two then
     local was = redis.call('HMGET', key, 'ln', 'lt')
-    local lineage, term = lineage_after(found, b + 1, was[1], was[2])
+    local lineage, term = lineage_after(terms, was[1], was[2])
     if lineage ~= was[1] then put('ln', lineage) put('lt', term) end
   end
-  be, tb = epoch_of(entry_at(upto)), epoch
-  b, changed, garbage = upto, true, spent
+  be, tb, garbage = epoch_of(entry_at(upto)), epoch, {unpack(ARGV, 11, 10 + upto - b)}
+  b, changed = upto, true
   return finish('ok', b)
 end
 

@@ -1,7 +1,7 @@
 namespace ActiveActive.Arbitration;
 
 /// <summary>Delivers one <see cref="SubscriberQueue"/>, a call at a time, so that its subscriber holds up no other. Thread-safe.</summary>
-internal sealed class Courier(OwnershipEngine engine, HeldGroup held, SubscriberQueue queue) : IThreadPoolWorkItem
+internal sealed class Courier(IStateHost engine, HeldGroup held, SubscriberQueue queue) : IThreadPoolWorkItem
 {
     private readonly Lock _gate = new();
     private DeliveryFailures _failures;

@@ -1,7 +1,7 @@
 namespace ActiveActive.Arbitration;
 
 /// <summary>The cells of one hold that may have events. Removes those from the cells whose grains write no more. Thread-safe.</summary>
-internal sealed class PublishingCells(OwnershipEngine engine, HeldGroup held)
+internal sealed class PublishingCells(IStateHost engine, HeldGroup held)
 {
     /// <summary>The application's writes need the group's room, too.</summary>
     private const int TidiedAtOnce = 32;
@@ -35,8 +35,7 @@ internal sealed class PublishingCells(OwnershipEngine engine, HeldGroup held)
     /// <summary>A position after which each of them was last changed, or will be.</summary>
     public long FindStart()
     {
-        long committed;
-        lock (engine.Gate) committed = held.Holder.Committed;
+        var committed = held.Tail.End;
         lock (_gate)
         {
             // Those that were added since the last look are written after that look. Before the first, nothing is.

@@ -4,7 +4,7 @@ namespace ActiveActive.Arbitration;
 /// Keeps one hold's events where the next holder will find them. In each round it moves those that are late from their cells into stored
 /// queues, and commits the <see cref="OutboxHead"/>. A group without events has no rounds. Thread-safe.
 /// </summary>
-internal sealed class OutboxKeeper(OwnershipEngine engine, GroupOutbox outbox)
+internal sealed class OutboxKeeper(IStateHost engine, GroupOutbox outbox)
 {
     public const string HeadKey = "group";
     public const string HeadName = "head";

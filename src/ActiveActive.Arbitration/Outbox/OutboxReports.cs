@@ -6,13 +6,13 @@ namespace ActiveActive.Arbitration;
 /// <summary>The metrics and log lines of the outbox. Thread-safe.</summary>
 internal sealed partial class OutboxReports
 {
-    private readonly OwnershipEngine _engine;
+    private readonly IOwnership _engine;
     private readonly ILogger _logger;
     private readonly Counter<long> _events;
     private readonly RareEvents _unfinished;
     private long _warnedAt;
 
-    public OutboxReports(OwnershipEngine engine, Func<GroupOutbox[]> outboxes, ILogger logger)
+    public OutboxReports(IOwnership engine, Func<GroupOutbox[]> outboxes, ILogger logger)
     {
         (_engine, _logger, var meter) = (engine, logger, engine.Metrics.Meter);
         _events = meter.CreateCounter<long>(

@@ -12,13 +12,13 @@ internal sealed class GroupOutbox
     /// <summary>Each takes memory, and a line in the head.</summary>
     private const int MostStoredQueues = 10_000;
 
-    private readonly OwnershipEngine _engine;
+    private readonly IStateHost _engine;
     private readonly Lock _gate = new();
     private readonly OutboxOrder _order;
     private readonly Dictionary<GrainId, Courier> _couriers = [];
     private bool _hasBegun;
 
-    public GroupOutbox(OwnershipEngine engine, HeldGroup held)
+    public GroupOutbox(IStateHost engine, HeldGroup held)
     {
         (_engine, Held, _order) = (engine, held, new(held.Token.Epoch));
         Keeper = new(engine, this);

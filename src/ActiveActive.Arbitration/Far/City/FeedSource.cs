@@ -3,7 +3,7 @@ using ActiveActive.Protocol.Ownership;
 namespace ActiveActive.Arbitration;
 
 /// <summary>Answers the far site's requests for the groups that this silo holds. Thread-safe.</summary>
-internal sealed class FeedSource(OwnershipEngine engine, FarSiteOptions options)
+internal sealed class FeedSource(IOwnership engine, FarSiteOptions options)
 {
     /// <exception cref="ActiveActiveException">The store did not answer, or a hold has ended.</exception>
     public async Task<FeedAnswer> AnswerAsync(FeedRequest request) => request.Kind switch
@@ -20,25 +20,22 @@ internal sealed class FeedSource(OwnershipEngine engine, FarSiteOptions options)
         _ => throw new InvalidRequestException("kind", $"a holder is not asked for {request.Kind}."),
     };
 
-    private FeedAnswer ForEachServed(Func<HeldGroup, MonotonicTime, long> place)
-    {
-        lock (engine.Gate)
-        {
-            var now = engine.Now;
-            return new([.. engine.Held.Values.Where(held => engine.Machine.Serves(held.Group, now))
-                .Select(held => new GroupSlice(held.Group, held.Holder.Epoch, place(held, now)))]);
-        }
-    }
+    private FeedAnswer ForEachServed(Func<HeldGroup, MonotonicTime, long> place) => engine.Change(silo => new FeedAnswer(
+    [
+        .. silo.Held.Values.Where(held => silo.Machine.Serves(held.Group, silo.Now))
+            .Select(held => new GroupSlice(held.Group, held.Holder.Epoch, place(held, silo.Now))),
+    ]));
 
     private async Task<FeedAnswer> ResumeAsync(long cut)
     {
         var (slices, commits) = (new List<GroupSlice>(), new List<Task>());
-        engine.Step(now =>
+        engine.Step(silo =>
         {
-            foreach (var held in engine.Held.Values)
+            var now = silo.Now;
+            foreach (var held in silo.Held.Values)
             {
                 // Without the lease, or in a handover, another holder may have committed more.
-                if (held.Holder.ResumeCommits(cut, now) is not { } place || !engine.Machine.Serves(held.Group, now)) continue;
+                if (held.Holder.ResumeCommits(cut, now) is not { } place || !silo.Machine.Serves(held.Group, now)) continue;
                 slices.Add(new(held.Group, held.Holder.Epoch, place));
                 commits.Add(held.WhenCommitted(place));
             }
@@ -51,13 +48,13 @@ internal sealed class FeedSource(OwnershipEngine engine, FarSiteOptions options)
     {
         await Task.WhenAll(request.Wants.Select(want => LearnTermAsync(want.Group))).ConfigureAwait(false);
         var (slices, bytes) = (new List<GroupSlice>(), 0L);
-        lock (engine.Gate)
+        engine.Change(silo =>
         {
-            var now = engine.Now;
+            var now = silo.Now;
             foreach (var want in request.Wants)
             {
-                if (engine.Held.GetValueOrDefault(want.Group) is not { } held || held.Holder.Epoch != want.Epoch) continue;
-                var entries = held.EntriesAfter(want.After, want.Term, want.UpTo);
+                if (silo.Held.GetValueOrDefault(want.Group) is not { } held || held.Holder.Epoch != want.Epoch) continue;
+                var entries = held.Tail.EntriesAfter(want.After, want.Term, want.UpTo);
                 if (entries is not null) held.Far.OnWanted(want.After, now);
                 if (entries is not null && want.Kept >= 0) held.Far.OnKept(want.Kept, now - request.Age);
                 slices.Add(new(want.Group, want.Epoch, want.UpTo)
@@ -65,7 +62,7 @@ internal sealed class FeedSource(OwnershipEngine engine, FarSiteOptions options)
                     HasGap = entries is null, Entries = FeedAnswer.Fitting(entries ?? [], ref bytes),
                 });
             }
-        }
+        });
 
         return new(slices);
     }
@@ -73,23 +70,21 @@ internal sealed class FeedSource(OwnershipEngine engine, FarSiteOptions options)
     /// <summary>Only the store knows who made the last entry that an earlier holder trimmed.</summary>
     private async Task LearnTermAsync(GroupId group)
     {
-        if (engine.FindHeld(group) is not { IsServing: true, TermBeforeTail: null, TailStart: > 0 } held) return;
+        if (engine.FindHeld(group) is not { IsServing: true, Tail: { TermBefore: null, Start: > 0 } } held) return;
         var standing = await engine.Stores.OwnCells!.DescribeAsync(group, held.Source, CancellationToken.None).ConfigureAwait(false);
-        lock (engine.Gate)
-            if (standing is { IsFormatTwo: true }) held.TermBeforeTail ??= standing.Lineage.TermAt(held.TailStart);
+        if (standing is { IsFormatTwo: true }) held.Tail.OnLineage(standing.Lineage);
     }
 
     private async Task<ChangePage?> ReadChangesAsync(GroupWant want)
     {
         if (engine.FindHeld(want.Group) is not { IsServing: true } held) return null;
-        lock (engine.Gate) held.Far.OnCopied(engine.Now);
+        engine.Change(silo => held.Far.OnCopied(silo.Now));
         var cells = engine.Stores.OwnCells!;
         if (want.After < 0)
             return await cells.DescribeAsync(want.Group, held.Source, CancellationToken.None).ConfigureAwait(false)
                 is { IsSettled: true } standing ? new(standing, 0, [], []) : null;
         var page = await cells.ReadChangesAsync(want.Group, held.Source, want.After, CancellationToken.None).ConfigureAwait(false);
-        lock (engine.Gate)
-            if (page is { IsLast: true }) held.Far.OnWanted(page.UpTo, engine.Now);
+        if (page is { IsLast: true }) engine.Change(silo => held.Far.OnWanted(page.UpTo, silo.Now));
         return page;
     }
 }

@@ -4,7 +4,7 @@ namespace ActiveActive.Arbitration;
 
 /// <summary>Finds the events that earlier holders have left in a group, without activating a grain. One attempt.</summary>
 /// <remarks>Stores order their cells by last change, for rejoining. So a publisher's write needs no second one that lists it.</remarks>
-internal sealed class OutboxRecovery(OwnershipEngine engine, GroupOutbox outbox, GrainCells own)
+internal sealed class OutboxRecovery(IStateHost engine, GroupOutbox outbox, GrainCells own)
 {
     private readonly HeldGroup _held = outbox.Held;
     private readonly Dictionary<EventStamp, OutboxEvent> _events = [];
@@ -25,9 +25,7 @@ internal sealed class OutboxRecovery(OwnershipEngine engine, GroupOutbox outbox,
     /// <summary>Grains write meanwhile, but drop no event. A cell only moves on: from the log into the store, and to its end.</summary>
     private async Task ScanAsync(long after)
     {
-        string[] untrimmed;
-        lock (engine.Gate)
-            untrimmed = [.. _held.TailAfter(after).Where(body => body.IsPatch || HasEvents(body.State)).Select(body => body.Cell)];
+        var untrimmed = _held.Tail.After(after).Where(one => one.Body.IsPatch || HasEvents(one.Body.State)).Select(one => one.Body.Cell);
         foreach (var names in untrimmed.Distinct().Chunk(OutboxKeeper.QueuesAtOnce))
             foreach (var cell in await Task.WhenAll(names.Select(name => engine.Cells.PeekAsync(_held, name)))) Take(cell);
 

@@ -12,8 +12,3 @@ internal sealed record FarSiteOptions
     /// <summary>Whether a city that starts goes on without the far arbiter's word.</summary>
     public bool StartsAlone { get; init; }
 }
-
-/// <summary>The two arbiters of an installation with a far site.</summary>
-/// <param name="City">The one that usually decides.</param>
-/// <param name="Far">The far site's own.</param>
-internal sealed record ArbiterPair(IArbiter City, IArbiter Far);
