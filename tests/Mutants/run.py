@@ -48,6 +48,8 @@ MUTANTS = [
            "now >= LeaseDeadline", "!MUTANT && CODE"),
     Mutant("S35-keeps-the-token-of-a-suspended-grain", "Grains_ArbiterIsAwayForMore", f"{STRONG}/Core/Subleases/Sublease.cs",
            "one.EndsWithLease", "!MUTANT && CODE"),
+    Mutant("S14-is-its-own-guest", "Race_RedirectNamesThisSilo", f"{STRONG}/Core/Subleases/Sublease.cs",
+           "holder.Silo == _incarnation?.Silo", "!MUTANT && CODE"),
     Mutant("S35-misses-a-logged-write", "Write_OfAGuestWhoseHolderDies", f"{STRONG}/Storage/Runtime/HeldGroup.cs",
            "RecordRequest.IsWriteId(e.Operation)", "!MUTANT && CODE"),
     Mutant("S35-repeats-events", "Write_ThatOnlyAddsEvents", f"{STRONG}/Storage/Records/RecordRequest.cs",

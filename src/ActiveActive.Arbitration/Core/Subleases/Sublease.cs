@@ -48,6 +48,13 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     /// <summary>Whether time and the moves of its group change nothing for it.</summary>
     public bool IsIdle => IsVacant && Recall is null && Own is null;
 
+    /// <summary>
+    /// Whether a redirect has named this silo before its hold has begun. A renewal that it sent to itself could arrive after the hold has
+    /// admitted and ended an activation, and would book that again, for a guest that never reports its end.
+    /// </summary>
+    private bool AwaitsOwnHold => Location is { Holder: { } holder } && holder.Silo == _incarnation?.Silo
+        && Location.Epoch.Value > _granted.Epoch;
+
     /// <summary>Whether it has nothing to carry into an epoch.</summary>
     public bool HasReached(Epoch epoch) => _admitted == 0 || _granted.Epoch >= epoch.Value;
 
@@ -117,7 +124,7 @@ internal sealed class Sublease(GroupId group, LeaseTimings timings)
     /// <summary>Whether a renewal should go to another silo now.</summary>
     public bool IsDue(MonotonicTime now)
     {
-        if (Own is not null || Location is null || IsIdle) return false;
+        if (Own is not null || Location is null || IsIdle || AwaitsOwnHold) return false;
         if (_sent is not null) return now - _sentAt >= timings.HolderSpan / 3;
         if (_isDue) return true;
         if (!_isOpen || _arriving.Count > 0 || Recall is not null || KeptUntil - now < timings.RenewEvery)
