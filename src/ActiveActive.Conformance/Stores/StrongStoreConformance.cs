@@ -67,6 +67,22 @@ public abstract class StrongStoreConformance : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Read_ManyAtOnceAndSomeByAFormerHolder_EachGetsItsOwnAnswer()
+    {
+        var old = await HoldAsync(1);
+        await AppendAsync(old, 0, ("c0", "s0", ""), ("c1", "s1", ""), ("c2", "s2", ""));
+        await TrimAsync(old, 3);
+        var holder = await HoldAsync(2);
+        (bool IsHolder, int Cell)[] reads = [.. Enumerable.Range(0, 60).Select(i => (i % 5 != 0, i % 4))];
+
+        var cells = await Task.WhenAll(
+            reads.Select(read => Store.ReadCellAsync(Group, read.IsHolder ? holder : old, $"c{read.Cell}", Cancellation)));
+
+        string[] stored = ["c0 1 s0 []", "c1 2 s1 []", "c2 3 s2 []", "c3 0  []"];
+        Assert.Equal(reads.Select(read => read.IsHolder ? stored[read.Cell] : null), cells.Select(cell => cell is null ? null : Show(cell)));
+    }
+
+    [Fact]
     public async Task ReadCells_MoreThanAPage_ComesWhole()
     {
         var holder = await HoldAsync(1);

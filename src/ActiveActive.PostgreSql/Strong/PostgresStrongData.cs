@@ -14,6 +14,7 @@ internal sealed class PostgresStrongData(PostgresStore store) : IStrongData, ICe
     private const int CellsAtOnce = 32;
 
     private readonly PostgresLogs _logs = new(store);
+    private readonly PostgresCellReads _reads = new(store);
 
     public IStoreSession Session => store;
 
@@ -51,10 +52,8 @@ internal sealed class PostgresStrongData(PostgresStore store) : IStrongData, ICe
         return (await store.WriteAsync<StandingData>(call.Text, arguments, cancellationToken).ConfigureAwait(false))?.ToStanding();
     }
 
-    public async Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken) =>
-        await store.ReadAsync(
-            "SELECT aa.cell_of(grp, generation, $2) FROM aa.readable($1)", [HolderData.Of(group, holder), IdOf(name)], First<CellData>,
-            cancellationToken).ConfigureAwait(false) is [var cell] ? cell?.ToCell().Whole() ?? StoredCell.None(name) : null;
+    public Task<StoredCell?> ReadCellAsync(GroupId group, StoreHolder holder, string name, CancellationToken cancellationToken) =>
+        _reads.ReadAsync(group, holder, name, cancellationToken);
 
     public async Task<CellPage?> ReadCellsAsync(GroupId group, StoreHolder holder, long from, CancellationToken cancellationToken)
     {
