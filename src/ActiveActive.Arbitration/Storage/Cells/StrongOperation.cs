@@ -13,7 +13,7 @@ internal sealed class StrongOperation<T, TResult>(OperationId id, Func<T, (T Sta
     public override Exception? Apply(CellBatch batch)
     {
         var cell = (StrongCell<T>)batch.Cell;
-        var codec = cell.Codec!;
+        var codec = cell.Codec;
         if (batch.IsBlank) batch.Initial ??= cell.Encode(cell.IsNew ? cell.Value : new T());
 
         // A copy is never used twice: the operation may have thrown halfway, or kept a part of it.

@@ -13,11 +13,8 @@ internal static partial class StoreCodec
     /// <param name="appends">With one nonce and one store incarnation.</param>
     public static ReadOnlyMemory<byte> EncodeAppends(IReadOnlyList<GroupAppend> appends)
     {
-        var writer = Begin(
-            StoreCallKind.Appends, 256 + appends.Sum(static one => LeastAppend + one.Bytes + (32 * one.Request.Entries.Count)));
-        WriteText(writer, appends[0].Request.Nonce);
-        WriteText(writer, appends[0].Request.StoreIncarnation);
-        WriteInt(writer, appends.Count);
+        var writer = BeginBatch(
+            StoreCallKind.Appends, appends, appends.Sum(static one => LeastAppend + one.Bytes + (32 * one.Request.Entries.Count)));
         foreach (var append in appends)
         {
             var request = append.Request;
@@ -40,9 +37,7 @@ internal static partial class StoreCodec
     public static GroupAppend[] DecodeAppends(ReadOnlyMemory<byte> call)
     {
         var reader = Open(call, StoreCallKind.Appends);
-        var (nonce, incarnation) = (reader.Text(), reader.Text());
-        var appends = new GroupAppend[reader.Count(LeastAppend)];
-        if (appends.Length == 0) throw new FormatException("a batch has no append.");
+        var (nonce, incarnation, appends) = ReadBatchHead(ref reader, LeastAppend);
         for (var i = 0; i < appends.Length; i++)
         {
             var (group, epoch, after) = (Group(reader.Long()), new Epoch(reader.Long()), reader.Long());
@@ -83,6 +78,22 @@ internal static partial class StoreCodec
             replies[i] = new(Status(reader.Byte()), "", reader.Long(), new Epoch(reader.Long()), reader.Long(), Log: null);
         reader.RequireEnd();
         return replies;
+    }
+
+    private static ArrayBufferWriter<byte> BeginBatch(StoreCallKind kind, IReadOnlyList<GroupAppend> batch, int bytes)
+    {
+        var writer = Begin(kind, 256 + bytes);
+        WriteText(writer, batch[0].Request.Nonce);
+        WriteText(writer, batch[0].Request.StoreIncarnation);
+        WriteInt(writer, batch.Count);
+        return writer;
+    }
+
+    /// <returns>What all its requests share, and room for them.</returns>
+    private static (string Nonce, string Incarnation, GroupAppend[] Batch) ReadBatchHead(ref BodyReader reader, int leastBytes)
+    {
+        var (nonce, incarnation, count) = (reader.Text(), reader.Text(), reader.Count(leastBytes));
+        return count > 0 ? (nonce, incarnation, new GroupAppend[count]) : throw new FormatException("a batch has no request.");
     }
 
     private static LogEntry[] ReadAppended(ref BodyReader reader, Epoch epoch, long after)

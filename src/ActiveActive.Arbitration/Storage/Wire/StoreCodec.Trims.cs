@@ -13,10 +13,7 @@ internal static partial class StoreCodec
     /// <param name="trims">With one nonce and one store incarnation.</param>
     public static ReadOnlyMemory<byte> EncodeTrims(IReadOnlyList<GroupAppend> trims)
     {
-        var writer = Begin(StoreCallKind.Trims, 256 + trims.Sum(static one => 128 + (64 * one.Request.Plan?.Cells.Length ?? 0)));
-        WriteText(writer, trims[0].Request.Nonce);
-        WriteText(writer, trims[0].Request.StoreIncarnation);
-        WriteInt(writer, trims.Count);
+        var writer = BeginBatch(StoreCallKind.Trims, trims, trims.Sum(static one => 128 + (64 * one.Request.Plan?.Cells.Length ?? 0)));
         foreach (var trim in trims)
         {
             WriteLong(writer, trim.Group.Value);
@@ -32,9 +29,7 @@ internal static partial class StoreCodec
     public static GroupAppend[] DecodeTrims(ReadOnlyMemory<byte> call)
     {
         var reader = Open(call, StoreCallKind.Trims);
-        var (nonce, incarnation) = (reader.Text(), reader.Text());
-        var trims = new GroupAppend[reader.Count(LeastTrim)];
-        if (trims.Length == 0) throw new FormatException("a batch has no trim.");
+        var (nonce, incarnation, trims) = ReadBatchHead(ref reader, LeastTrim);
         for (var i = 0; i < trims.Length; i++)
         {
             var (group, epoch, upTo) = (Group(reader.Long()), new Epoch(reader.Long()), reader.Long());

@@ -204,3 +204,8 @@ internal sealed partial class SwitchingArbiter(
     [LoggerMessage(EventId = 51, Level = LogLevel.Warning, Message = "strong state waits: {Reason}")]
     private static partial void LogUnknown(ILogger logger, string reason);
 }
+
+/// <summary>The two arbiters of an installation with a far site.</summary>
+/// <param name="City">The one that usually decides.</param>
+/// <param name="Far">The far site's own.</param>
+internal sealed record ArbiterPair(IArbiter City, IArbiter Far);
