@@ -98,8 +98,8 @@ public sealed class TestSite
     /// <summary>Completes once its store has all it may be missing from the other site; until then it serves no grain alone.</summary>
     internal async Task WhenCompleteAsync(SiteId other, CancellationToken cancellationToken)
     {
-        var store = Services.GetRequiredService<ReplicationRuntime>().Store;
-        for (var partition = 0; partition < store.Keys.Count; partition++)
+        var store = Services.GetService<ReplicationRuntime>()?.Store;
+        for (var partition = 0; partition < store?.Keys.Count; partition++)
             while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
         while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }

@@ -2,6 +2,7 @@ using ActiveActive.EventHubs;
 using ActiveActive.Operations;
 using ActiveActive.Replication;
 using ActiveActive.Store;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace ActiveActive.Silo;
 
@@ -10,7 +11,12 @@ internal static class ReplicationHosting
 {
     public static ISiloBuilder AddReplication(this ISiloBuilder silo, SiloSettings settings)
     {
-        if (!settings.Replication.Enabled) return silo;
+        if (!settings.Replication.Enabled)
+        {
+            silo.Services.TryAddSingleton<IAttributeToFactoryMapper<ReplicatedStateAttribute>, RefusedReplicatedState>();
+            return silo;
+        }
+
         var section = settings.Replication;
         var keys = settings.Memory?.World.Keys ?? ReadKeys(section);
         var reach = settings.Memory is { } memory ? memory.Reach : Reach(section);

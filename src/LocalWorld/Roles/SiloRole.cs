@@ -7,6 +7,8 @@ namespace ActiveActive.LocalWorld.Roles;
 /// <summary>The silos of both sites.</summary>
 internal sealed class SiloRole(HttpClient http) : IWorldRole
 {
+    private static readonly string[] HubSections = ["Replication", "Streams", "Shards"];
+
     /// <inheritdoc/>
     public Task<IReadOnlyList<ProcessSpec>> PlanAsync(WorldPlan plan, CancellationToken cancellationToken)
     {
@@ -15,15 +17,26 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         foreach (var site in plan.Sites)
             for (var i = 0; i < plan.Options.Silos; i++) site.LinkUrls.Add(plan.TakeUrl("https"));
 
+        var offersStreams = !plan.Sites.Any(site => site.HubIsRedis) && !LacksStreams(program);
+        var needs = NeedsOf(plan);
+        var silo = new SiloProgram(program, Replicates: needs.Replicates || (needs.UsesStreams && offersStreams), offersStreams);
         return Task.FromResult<IReadOnlyList<ProcessSpec>>(
-            [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, program)))]);
+            [.. plan.Sites.SelectMany(site => Enumerable.Range(1, plan.Options.Silos).Select(n => Plan(plan, site, n, silo)))]);
+    }
+
+    /// <summary>Asked once for all silos: a site's replication is spread over each of them. Several stores need it too.</summary>
+    private static ProgramNeeds NeedsOf(WorldPlan plan)
+    {
+        var isAskedFor = plan.Sites.Any(site => site.Shards.Count > 0) || plan.Options.SiloSettings.Keys.Any(key =>
+            key.Replace("__", ":", StringComparison.Ordinal).Split(':').Intersect(HubSections, StringComparer.OrdinalIgnoreCase).Any());
+        return plan.Options.SiloProgram is { } program && !isAskedFor ? ProgramNeeds.Of(Path.GetFullPath(program)) : ProgramNeeds.All;
     }
 
     /// <summary>Whether a program is built on the core without the package for Event Hubs, and would refuse the setting.</summary>
     private static bool LacksStreams(string program) => Path.GetDirectoryName(program) is { Length: > 0 } folder
         && File.Exists($"{folder}/ActiveActive.Orleans.dll") && !File.Exists($"{folder}/Orleans.Streaming.EventHubs.dll");
 
-    private ProcessSpec Plan(WorldPlan plan, SitePlan site, int number, string program)
+    private ProcessSpec Plan(WorldPlan plan, SitePlan site, int number, SiloProgram program)
     {
         var name = $"{site.Site}-{number}";
         var siloPort = plan.Ports.Take();
@@ -52,7 +65,8 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
         };
         foreach (var (store, shard) in site.Shards) settings[$"Store__Shards__{store}__ConnectionString"] = shard.StoreConnectionString;
         settings["Replication__KeyFile"] = plan.Folder.ReplicationKeyFile;
-        if (!site.HubIsRedis && !LacksStreams(program)) settings["Streams__Hub"] = HubRole.ApplicationHub;
+        if (!program.Replicates) settings["Replication__Enabled"] = "false";
+        else if (program.OffersStreams) settings["Streams__Hub"] = HubRole.ApplicationHub;
         settings["Streams__Partitions"] = HubRole.ApplicationPartitions.ToString(CultureInfo.InvariantCulture);
         foreach (var hub in plan.Sites)
         {
@@ -94,13 +108,15 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
             Kind = "silo",
             Role = ProcessRole.Silo,
             FileName = DotnetHost.Path,
-            Arguments = [program],
+            Arguments = [program.File],
             Environment = settings,
             Endpoint = $"127.0.0.1:{siloPort}",
             OperationsUrl = operations.Origin(),
             Probe = new HttpProbe(http, operations),
         };
     }
+
+    private sealed record SiloProgram(string File, bool Replicates, bool OffersStreams);
 }
 
 /// <summary>Finds the hosts that were built beside this program.</summary>

@@ -68,6 +68,36 @@ public sealed class OwnProgramsTests
         Assert.Contains($"WebKeys__SecretFile={folder.WebKeysFile}", File.ReadLines(folder.SettingsOf("b-1")));
     }
 
+    /// <param name="code">An assembly that stands for the application's own.</param>
+    /// <param name="setting">One that the user gives.</param>
+    /// <param name="replicates">Whether the silos start replication.</param>
+    [Theory]
+    [InlineData("Shop.Contracts", null, false)]
+    [InlineData("Shop.Contracts", "Sharing:Default", false)]
+    [InlineData("Shop.Contracts", "ActiveActive:Replication:Enabled", true)]
+    [InlineData("Shop.Contracts", "Streams:Hub", true)]
+    [InlineData("Shop.Grains", null, true)] // has replicated state
+    [InlineData("ActiveActive.Orleans", null, true)] // uses streams
+    public async Task Replication_ByWhatTheApplicationUses_StartsInAllSilosOrNone(string code, string? setting, bool replicates)
+    {
+        var program = WriteProgram();
+        File.Copy(Path.Combine(AppContext.BaseDirectory, $"{code}.dll"), program);
+        foreach (var library in (string[])["ActiveActive.Orleans.dll", "ActiveActive.Replication.dll", "Orleans.Streaming.EventHubs.dll"])
+            File.Copy(Path.Combine(AppContext.BaseDirectory, library), $"{_folder}/bin/{library}");
+        using var http = new HttpClient();
+        var options = new WorldOptions
+        {
+            Data = $"{_folder}/world", Silos = 2, OnlyPlanned = true, SiloProgram = program,
+            SiloSettings = setting is null ? [] : new Dictionary<string, string> { [setting] = "true" },
+        };
+
+        using var world = await PreparedWorld.OpenAsync(options, http, TimeProvider.System, TestContext.Current.CancellationToken);
+
+        var silos = world.Processes.Where(process => process.Kind == "silo")
+            .Select(silo => silo.Environment.GetValueOrDefault("ActiveActive__Replication__Enabled") != "false");
+        Assert.Equal(Enumerable.Repeat(replicates, 4), silos);
+    }
+
     /// <summary>What a build leaves beside a program.</summary>
     private string WriteProgram()
     {
