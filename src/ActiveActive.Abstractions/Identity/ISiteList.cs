@@ -15,6 +15,10 @@ internal interface ISiteList
     /// <summary>Whether work may wait for a site: it is neither removed nor far (S29).</summary>
     bool IsNeeded(SiteId site);
 
+    /// <summary>Asks the arbiter for every site that is on the list, or was, in the order of their ids.</summary>
+    /// <exception cref="ActiveActiveException">It did not answer.</exception>
+    Task<IReadOnlyList<(SiteId Site, bool IsIncluded)>> ReadAsync();
+
     /// <summary>Removes a site. Idempotent.</summary>
     /// <exception cref="ConflictException">It owns strong state, or has the only copy of some.</exception>
     /// <exception cref="ActiveActiveException">The arbiter did not answer; safe to retry.</exception>

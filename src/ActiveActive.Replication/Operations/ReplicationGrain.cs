@@ -21,6 +21,9 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
 
     private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
 
+    private ArbiterSites? OnlyAtArbiter => _runtime is null && services.GetService<ISiteList>() is { } list
+        ? new(list, services.GetRequiredService<ISiteIdentity>().Site) : null;
+
     Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext context) => ToldFailures.TellOperatorAsync(context.Invoke());
 
     public Task<ReplicationReport> GetReportAsync() => Runtime.Reports.ReadAsync();
@@ -94,18 +97,18 @@ internal sealed class ReplicationGrain(IServiceProvider services) : Grain, IRepl
         return await Runtime.AntiEntropy.RepairAsync(partition, peer);
     }
 
-    public Task<IReadOnlyList<RegisteredSite>> ListSitesAsync() => Runtime.Sites.ListAsync();
+    public Task<IReadOnlyList<RegisteredSite>> ListSitesAsync() => OnlyAtArbiter?.ListAsync() ?? Runtime.Sites.ListAsync();
 
     public async Task<IReadOnlyList<RegisteredSite>> RegisterSiteAsync(SiteId site, string by, string reason)
     {
-        await Runtime.Sites.RegisterAsync(site, by, reason);
-        return await Runtime.Sites.ListAsync();
+        await (OnlyAtArbiter?.RegisterAsync(site) ?? Runtime.Sites.RegisterAsync(site, by, reason));
+        return await ListSitesAsync();
     }
 
     public async Task<IReadOnlyList<RegisteredSite>> RemoveSiteAsync(SiteId site, string by, string reason)
     {
-        await Runtime.Sites.RemoveAsync(site, by, reason);
-        return await Runtime.Sites.ListAsync();
+        await (OnlyAtArbiter?.RemoveAsync(site, by, reason) ?? Runtime.Sites.RemoveAsync(site, by, reason));
+        return await ListSitesAsync();
     }
 
     private static ParkedEntry Entry(int partition, string id, ReadOnlyMemory<byte> content) =>

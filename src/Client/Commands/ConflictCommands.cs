@@ -32,6 +32,8 @@ internal static class ConflictCommands
             var unknown = new List<string>();
             var conflicts = await ReadAsync(admin, filter.Query(parsed), unknown, stop).Take(parsed.GetValue(limit)).ToListAsync(stop)
                 .ConfigureAwait(false);
+            if (unknown.Count > 0 && (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.All(site => site.IsOff))
+                unknown.Clear();
             common.Screen(parsed).Show(new { items = conflicts, unknown }, console => Print(console, conflicts, unknown));
             return unknown.Count == 0 ? ClientProgram.Ok : ClientProgram.Failed;
         });

@@ -41,8 +41,8 @@ internal static class ReplicationCommands
         var command = new Command("parked", "List events that were received but could not be applied.") { site };
         return common.WithAdmin(command, async (parsed, admin, stop) =>
         {
-            string[] sites = parsed.GetValue(site) is { } one
-                ? [one] : [.. (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.Select(s => s.Site.Value)];
+            string[] sites = parsed.GetValue(site) is { } one ? [one]
+                : [.. (await admin.GetReplicationAsync(stop).ConfigureAwait(false)).Sites.Where(s => !s.IsOff).Select(s => s.Site.Value)];
             var parkedAt = new List<ParkedAt>();
             foreach (var name in sites)
                 for (string? after = ""; after is not null;)
@@ -109,6 +109,12 @@ internal static class ReplicationCommands
 
     private static void Show(IAnsiConsole console, ReplicationDocument document)
     {
+        if (document.IsOff)
+        {
+            console.WriteLine(VerifyCommand.NoReplication);
+            return;
+        }
+
         var sites = Tables.New("site", ">grains", ">waiting", ">oldest ms", ">parked", ">tombstones", ">lost if it died now", "store");
         foreach (var site in document.Sites)
         {

@@ -65,7 +65,7 @@ internal static class SitesCommands
             foreach (var known in at.Known ?? [])
                 table.AddRow(
                     at.At, known.Site, known.IsRegistered ? "registered" : "removed",
-                    known.At.ToString("u", CultureInfo.InvariantCulture), known.By, known.Reason);
+                    known.At == default ? "" : known.At.ToString("u", CultureInfo.InvariantCulture), known.By, known.Reason);
         console.Write(table);
         foreach (var at in document.Sites.Where(s => s.Problem is not null)) console.WriteLine($"site {at.At}: {at.Problem}");
     }

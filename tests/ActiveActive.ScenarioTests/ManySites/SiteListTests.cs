@@ -74,6 +74,27 @@ public sealed class SiteListTests
     }
 
     [Fact]
+    public async Task Remove_WithoutReplication_TakesTheSiteOutOfStrongStateUntilItIsRegistered()
+    {
+        var options = Options();
+        options.Settings["Replication:Enabled"] = "false";
+        await using var sites = await StartAsync(options);
+        var (a, b) = (sites["a"], sites["b"]);
+        await a.InSyncAsync("abc");
+        await sites.OwnAllAsync("b");
+
+        await Assert.ThrowsAsync<ConflictException>(() => b.Operator().RemoveSiteAsync(b.Id, "kim", "itself"));
+        await Assert.ThrowsAsync<ConflictException>(() => b.Operator().RemoveSiteAsync(SiteId.Parse("x"), "kim", "mistyped"));
+        var without = await b.Operator().RemoveSiteAsync(a.Id, "kim", "closed");
+        await b.InSyncAsync("bc");
+        var with = await b.Operator().RegisterSiteAsync(a.Id, "kim", "open again");
+        await b.InSyncAsync("abc");
+
+        Assert.Equal([false, true, true], without.Select(site => site.IsRegistered));
+        Assert.Equal(["a", "b", "c"], with.Where(site => site.IsRegistered).Select(site => site.Site.Value));
+    }
+
+    [Fact]
     public async Task Remove_SiteHasTheOnlyCopyOfAGroup_IsRefused()
     {
         var options = Options();

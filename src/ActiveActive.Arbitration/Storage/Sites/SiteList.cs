@@ -38,6 +38,11 @@ internal sealed class SiteList(IOwnership engine, IArbiter arbiter) : ISiteList
     }
 
     /// <inheritdoc/>
+    public async Task<IReadOnlyList<(SiteId Site, bool IsIncluded)>> ReadAsync() =>
+        (await ListAsync(CancellationToken.None).ConfigureAwait(false)).Sites is { } sites
+            ? [.. sites.Known.Union(sites.Removed).Order().Select(site => (site, sites.Includes(site)))] : [];
+
+    /// <inheritdoc/>
     public async Task RemoveAsync(SiteId site, string by, string reason)
     {
         var listed = await ListAsync(CancellationToken.None).ConfigureAwait(false);
