@@ -28,8 +28,8 @@ internal static class UpCommand
         command.Options.Add(restore);
         options.AddTo(command);
         command.SetAction((parsed, _) => RunAsync(
-            options.Read(parsed, parsed.GetValue(data)!) with { Restore = parsed.GetValue(restore) }, parsed.GetValue(options.Json),
-            terminal));
+            options.Read(parsed, parsed.GetValue(data)!) with { Restore = parsed.GetValue(restore), StartsOnlyWhatIsUsed = true },
+            parsed.GetValue(options.Json), terminal));
     }
 
     private static async Task<int> RunAsync(WorldOptions options, bool json, TextWriter terminal)

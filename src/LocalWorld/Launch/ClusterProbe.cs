@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Http.Json;
 using System.Net.Sockets;
 using ActiveActive.LocalWorld.Roles;
 using ActiveActive.Operations;
@@ -57,10 +58,20 @@ internal sealed class ClusterProbe(HttpClient http, IReadOnlyList<SitePlan> site
 
     private async Task<string?> AskPlatformAsync(SitePlan gateway, string cluster, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(
-            HttpMethod.Get, $"{gateway.AdminUrl!.Origin()}/admin/replication/digest?site={cluster}&partition=0");
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key.Text);
-        using var response = await http.SendAsync(request, cancellationToken);
-        return response.IsSuccessStatusCode ? null : $"answers {(int)response.StatusCode}";
+        using var digests = await GetAsync($"replication/digest?site={cluster}&partition=0");
+        if (digests.IsSuccessStatusCode) return null;
+
+        // A cluster that says it has no replicated state has answered too.
+        using var status = await GetAsync("replication");
+        var said = status.IsSuccessStatusCode
+            ? await status.Content.ReadFromJsonAsync(ReplicationJson.Default.ReplicationDocument, cancellationToken) : null;
+        return said?.Sites.Any(site => site.Site.Value == cluster && site.IsOff) == true ? null : $"answers {(int)digests.StatusCode}";
+
+        async Task<HttpResponseMessage> GetAsync(string route)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"{gateway.AdminUrl!.Origin()}/admin/{route}");
+            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key.Text);
+            return await http.SendAsync(request, cancellationToken);
+        }
     }
 }

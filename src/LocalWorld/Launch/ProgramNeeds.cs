@@ -11,6 +11,7 @@ internal readonly record struct ProgramNeeds(bool Replicates, bool UsesStreams)
     /// <summary>What is assumed of a program that cannot be read.</summary>
     public static readonly ProgramNeeds All = new(Replicates: true, UsesStreams: true);
 
+    /// <summary>Theirs do not count: the drills' replicated grains come with every silo, and drills do without them.</summary>
     private static readonly string[] Libraries = ["ActiveActive.", "Orleans."];
 
     public static ProgramNeeds Of(string program)
@@ -18,7 +19,8 @@ internal readonly record struct ProgramNeeds(bool Replicates, bool UsesStreams)
         try
         {
             if (!File.Exists(program)) return All;
-            ProgramNeeds[] needs = [.. Directory.EnumerateFiles(Path.GetDirectoryName(program)!, "*.dll").Select(OfAssembly)];
+            var needs = Directory.EnumerateFiles(Path.GetDirectoryName(program)!, "*.dll")
+                .Where(file => file == program || !IsLibrary(file)).Select(OfAssembly).ToArray();
             return new(needs.Any(one => one.Replicates), needs.Any(one => one.UsesStreams));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or BadImageFormatException)
@@ -27,19 +29,16 @@ internal readonly record struct ProgramNeeds(bool Replicates, bool UsesStreams)
         }
     }
 
+    private static bool IsLibrary(string file) =>
+        Libraries.Any(prefix => Path.GetFileName(file).StartsWith(prefix, StringComparison.Ordinal));
+
     private static ProgramNeeds OfAssembly(string file)
     {
         using var assembly = new PEReader(File.OpenRead(file));
         if (!assembly.HasMetadata) return default;
         var metadata = assembly.GetMetadataReader();
-        var isLibrary = Libraries.Any(prefix => Path.GetFileName(file).StartsWith(prefix, StringComparison.Ordinal));
-        return new(
-            metadata.MemberReferences.Select(metadata.GetMemberReference).Any(ConstructsAttribute),
-            !isLibrary && metadata.TypeReferences.Select(metadata.GetTypeReference).Any(type => Is(type.Namespace, "Orleans.Streams")));
-
-        // The platform's own libraries name the attribute too, but only read it.
-        bool ConstructsAttribute(MemberReference member) => member.Parent.Kind == HandleKind.TypeReference && Is(member.Name, ".ctor")
-            && Is(metadata.GetTypeReference((TypeReferenceHandle)member.Parent).Name, "ReplicatedStateAttribute");
+        TypeReference[] used = [.. metadata.TypeReferences.Select(metadata.GetTypeReference)];
+        return new(used.Any(type => Is(type.Name, "ReplicatedStateAttribute")), used.Any(type => Is(type.Namespace, "Orleans.Streams")));
 
         bool Is(StringHandle name, string text) => metadata.StringComparer.Equals(name, text);
     }

@@ -64,6 +64,9 @@ internal sealed record WorldOptions
     /// <summary>The silo program; null for the one built beside this program.</summary>
     public string? SiloProgram { get; init; }
 
+    /// <summary>Whether replication is left out if <see cref="SiloProgram"/> needs none. Chaos needs it for its own grains.</summary>
+    public bool StartsOnlyWhatIsUsed { get; init; }
+
     /// <summary>The gateway program; null for the one built beside this program.</summary>
     public string? GatewayProgram { get; init; }
 

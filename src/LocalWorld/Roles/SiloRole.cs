@@ -27,9 +27,14 @@ internal sealed class SiloRole(HttpClient http) : IWorldRole
     /// <summary>Asked once for all silos: a site's replication is spread over each of them. Several stores need it too.</summary>
     private static ProgramNeeds NeedsOf(WorldPlan plan)
     {
-        var isAskedFor = plan.Sites.Any(site => site.Shards.Count > 0) || plan.Options.SiloSettings.Keys.Any(key =>
-            key.Replace("__", ":", StringComparison.Ordinal).Split(':').Intersect(HubSections, StringComparer.OrdinalIgnoreCase).Any());
-        return plan.Options.SiloProgram is { } program && !isAskedFor ? ProgramNeeds.Of(Path.GetFullPath(program)) : ProgramNeeds.All;
+        (string Key, string Value)[] given =
+            [.. plan.Options.SiloSettings.Select(setting => (setting.Key.Replace("__", ":", StringComparison.Ordinal), setting.Value))];
+        if (given.Any(setting => setting.Key.EndsWith("Replication:Enabled", StringComparison.OrdinalIgnoreCase)
+            && bool.TryParse(setting.Value, out var isOn) && !isOn)) return default;
+        var isAskedFor = plan.Sites.Any(site => site.Shards.Count > 0)
+            || given.Any(setting => setting.Key.Split(':').Intersect(HubSections, StringComparer.OrdinalIgnoreCase).Any());
+        return plan.Options is { SiloProgram: { } program, StartsOnlyWhatIsUsed: true } && !isAskedFor
+            ? ProgramNeeds.Of(Path.GetFullPath(program)) : ProgramNeeds.All;
     }
 
     /// <summary>Whether a program is built on the core without the package for Event Hubs, and would refuse the setting.</summary>

@@ -82,12 +82,12 @@ public sealed class OwnProgramsTests
     {
         var program = WriteProgram();
         File.Copy(Path.Combine(AppContext.BaseDirectory, $"{code}.dll"), program);
-        foreach (var library in (string[])["ActiveActive.Orleans.dll", "ActiveActive.Replication.dll", "Orleans.Streaming.EventHubs.dll"])
+        foreach (var library in (string[])["ActiveActive.Orleans.dll", "ActiveActive.Drills.Silo.dll", "Orleans.Streaming.EventHubs.dll"])
             File.Copy(Path.Combine(AppContext.BaseDirectory, library), $"{_folder}/bin/{library}");
         using var http = new HttpClient();
         var options = new WorldOptions
         {
-            Data = $"{_folder}/world", Silos = 2, OnlyPlanned = true, SiloProgram = program,
+            Data = $"{_folder}/world", Silos = 2, OnlyPlanned = true, SiloProgram = program, StartsOnlyWhatIsUsed = true,
             SiloSettings = setting is null ? [] : new Dictionary<string, string> { [setting] = "true" },
         };
 
