@@ -96,6 +96,8 @@ MUTANTS = [
            "first == 0", "MUTANT || CODE"),
     Mutant("S24-refills-before-the-list", "City_Returns_IsFenced", f"{STRONG}/Core/Silo/SiloOwnership.Sites.cs",
            "!Authority.Fenced.Contains(site)", "(MUTANT || CODE)"),
+    Mutant("S24-claims-before-the-fence", "Group_IsOpenedBeforeTheCityIsFenced", f"{STRONG}/Core/Silo/SiloOwnership.Proposals.cs",
+           "!KnowsFencesFor(revision)", "(!MUTANT && CODE)"),
     Mutant("S25-ignores-the-bound", "Read_AllowsStaleness_IsAnswered", f"{STRONG}/Far/Following/FollowerTerm.cs",
            "shown.Age(_parts.Time) > bound", "(!MUTANT && CODE)"),
     Mutant("S25-ignores-the-session", "Read_AllowsStaleness_IsAnswered", f"{TRAFFIC}/Sessions/RecencyRouter.cs",

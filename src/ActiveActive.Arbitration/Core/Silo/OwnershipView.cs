@@ -27,6 +27,9 @@ internal sealed class OwnershipView
     /// <summary>When the last listing was answered.</summary>
     public MonotonicTime ListedAt { get; private set; } = MonotonicTime.Never;
 
+    /// <summary>The arbiter's revision in the last listing.</summary>
+    public ArbiterRevision ListedRevision { get; private set; }
+
     public IEnumerable<SeenSession> Sessions => _sessions.Values;
 
     /// <summary>A note that has <see cref="NotesKept"/> newer ones of its group in the last listing; null if none has.</summary>
@@ -74,6 +77,7 @@ internal sealed class OwnershipView
     {
         if (answeredAt - ListedAt > LongestStall / 2) _listedSince = answeredAt;
         ListedAt = answeredAt;
+        ListedRevision = revision;
         foreach (var entry in entries) OnEntry(entry, answeredAt);
         // A session that began after the listing is not in it, but still exists.
         var gone = _sessions.Values.Where(s => s.Revision.CompareTo(revision) <= 0)

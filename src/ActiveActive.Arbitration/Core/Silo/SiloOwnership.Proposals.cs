@@ -134,7 +134,7 @@ public sealed partial class SiloOwnership
                 continue;
             }
 
-            if (ClaimOf(group, record, now) is not { } claim) continue;
+            if (ClaimOf(group, record, now) is not { } claim || !KnowsFencesFor(revision)) continue;
             if (claim.Session is { } session)
             {
                 if (claim.EndsSession) plan.EndSession(session);

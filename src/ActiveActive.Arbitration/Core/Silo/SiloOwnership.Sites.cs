@@ -1,3 +1,5 @@
+using ActiveActive.Protocol.Arbiter;
+
 namespace ActiveActive.Protocol.Ownership;
 
 /// <content>Which sites take part in ownership.</content>
@@ -24,6 +26,13 @@ public sealed partial class SiloOwnership
     /// <remarks>The only other site is missed even if it has never run: until it does, strong state has one copy.</remarks>
     private bool IsMember(SiteId site) => !IsFar(site) && !Authority.Fenced.Contains(site)
         && (_view.Sites is not { } list || (_sites.Count > 2 ? list.Includes(site) : !list.Removed.Contains(site)));
+
+    /// <summary>
+    /// Whether the last listing says which sites are fenced for a group as it is at this revision (S24). A promotion opens the groups
+    /// first, and a silo that was promoted before may go on asking the far arbiter for a moment.
+    /// </summary>
+    private bool KnowsFencesFor(ArbiterRevision group) =>
+        Authority.State == AuthorityState.City || (Authority.State == AuthorityState.Far && group.CompareTo(_view.ListedRevision) <= 0);
 
     /// <summary>A removed or far site takes a group only if no other can.</summary>
     private bool LeavesToOthers(GroupRecord record) =>
