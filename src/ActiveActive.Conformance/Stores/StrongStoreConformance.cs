@@ -79,7 +79,8 @@ public abstract class StrongStoreConformance : IAsyncLifetime
             reads.Select(read => Store.ReadCellAsync(Group, read.IsHolder ? holder : old, $"c{read.Cell}", Cancellation)));
 
         string[] stored = ["c0 1 s0 []", "c1 2 s1 []", "c2 3 s2 []", "c3 0  []"];
-        Assert.Equal(reads.Select(read => read.IsHolder ? stored[read.Cell] : null), cells.Select(cell => cell is null ? null : Show(cell)));
+        Assert.Equal(
+            reads.Select(read => read.IsHolder ? stored[read.Cell] : null), cells.Select(cell => cell is null ? null : Show(cell)));
     }
 
     [Fact]

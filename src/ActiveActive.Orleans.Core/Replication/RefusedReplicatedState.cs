@@ -9,5 +9,5 @@ internal sealed class RefusedReplicatedState : IAttributeToFactoryMapper<Replica
     public Factory<IGrainContext, object> GetFactory(ParameterInfo parameter, ReplicatedStateAttribute metadata) =>
         _ => throw new StateNotKeptException(
             $"{parameter.Member.DeclaringType} has the replicated state '{metadata.Name}', and Replication:Enabled is false in this silo. "
-            + "If the state is new, start the launcher again, or write the deployment again; else remove that setting from all silos.");
+            + "If the state is new, start the launcher again, or write the deployment again; else set it to true in all silos.");
 }

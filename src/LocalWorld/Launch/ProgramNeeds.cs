@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 
@@ -10,9 +11,6 @@ internal readonly record struct ProgramNeeds(bool Replicates, bool UsesStreams)
 {
     /// <summary>What is assumed of a program that cannot be read.</summary>
     public static readonly ProgramNeeds All = new(Replicates: true, UsesStreams: true);
-
-    /// <summary>Theirs do not count: the drills' replicated grains come with every silo, and drills do without them.</summary>
-    private static readonly string[] Libraries = ["ActiveActive.", "Orleans."];
 
     public static ProgramNeeds Of(string program)
     {
@@ -29,8 +27,14 @@ internal readonly record struct ProgramNeeds(bool Replicates, bool UsesStreams)
         }
     }
 
-    private static bool IsLibrary(string file) =>
-        Libraries.Any(prefix => Path.GetFileName(file).StartsWith(prefix, StringComparison.Ordinal));
+    /// <summary>The drills' replicated grains come with every silo, and drills do without them.</summary>
+    /// <remarks>Applications are also named like <c>Orleans.ShoppingCart</c>.</remarks>
+    private static bool IsLibrary(string file) => Path.GetFileName(file).Split('.')[0] switch
+    {
+        "ActiveActive" => true,
+        "Orleans" => FileVersionInfo.GetVersionInfo(file).CompanyName?.StartsWith("Microsoft", StringComparison.Ordinal) == true,
+        _ => false,
+    };
 
     private static ProgramNeeds OfAssembly(string file)
     {

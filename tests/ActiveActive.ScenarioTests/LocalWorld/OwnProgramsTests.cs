@@ -81,7 +81,8 @@ public sealed class OwnProgramsTests
     public async Task Replication_ByWhatTheApplicationUses_StartsInAllSilosOrNone(string code, string? setting, bool replicates)
     {
         var program = WriteProgram();
-        File.Copy(Path.Combine(AppContext.BaseDirectory, $"{code}.dll"), program);
+        File.Copy(Path.Combine(AppContext.BaseDirectory, "Shop.Contracts.dll"), program);
+        File.Copy(Path.Combine(AppContext.BaseDirectory, $"{code}.dll"), $"{_folder}/bin/Orleans.Polls.Grains.dll");
         foreach (var library in (string[])["ActiveActive.Orleans.dll", "ActiveActive.Drills.Silo.dll", "Orleans.Streaming.EventHubs.dll"])
             File.Copy(Path.Combine(AppContext.BaseDirectory, library), $"{_folder}/bin/{library}");
         using var http = new HttpClient();
