@@ -109,7 +109,7 @@ internal static class ReplicationCommands
 
     private static void Show(IAnsiConsole console, ReplicationDocument document)
     {
-        if (document.IsOff)
+        if (document.Sites.All(site => site.IsOff))
         {
             console.WriteLine(VerifyCommand.NoReplication);
             return;
