@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using static ActiveActive.OrleansMembers;
@@ -17,7 +16,7 @@ internal static class ClientInternals
 
     private static ConstructorInfo ClientId => field ??= Constructor(Id.FieldType, typeof(GrainId));
 
-    private static Type Runtime => field ??= TypeOf("Core", "OutsideRuntimeClient");
+    public static Type Runtime => field ??= TypeOf("Core", "OutsideRuntimeClient");
 
     private static FieldInfo Observers => field ??= Field(Runtime, "localObjects");
 
@@ -29,13 +28,6 @@ internal static class ClientInternals
         field ??= Constructor(TypeOf("Core.Abstractions", "Runtime.ObserverGrainId"), typeof(GrainId));
 
     private static Func<object, object?[]> Buckets => field ??= Getter<object?[]>(Runtime, "MessageCenter", "grainBuckets");
-
-    private static Func<object, IDictionary> OpenCalls => field ??= Getter<IDictionary>(Runtime, "callbacks");
-
-    private static Func<object, SiloAddress?> GatewayOfCall =>
-        field ??= Getter<SiloAddress?>(TypeOf("Core", "Runtime.CallbackData"), "Message", "TargetSilo");
-
-    private static MethodInfo Mask => field ??= Method(TypeOf("Core", "Messaging.GatewayManager"), "MarkAsUnavailableForSend", 1);
 
     /// <summary>The function by which a client finds a hash code's bucket.</summary>
     private static Func<int, uint, uint> Modulo => field ??= Array.Find(
@@ -50,14 +42,6 @@ internal static class ClientInternals
         Id.SetValue(details, ClientId.Invoke([id]));
         return details;
     }
-
-    /// <summary>What a client does when Orleans tells it that a silo is stopping.</summary>
-    public static void StopSending(IServiceProvider client, SiloAddress gateway) =>
-        Mask.Invoke(client.GetRequiredService(Mask.DeclaringType!), [gateway]);
-
-    /// <summary>Its unanswered calls, each with the gateway that it was sent through.</summary>
-    public static IEnumerable<OpenCall> OpenCallsOf(IServiceProvider client) =>
-        OpenCalls(client.GetRequiredService(Runtime)).Values.Cast<object>().Select(call => new OpenCall(call, GatewayOfCall(call)));
 
     /// <summary>A client's table of observers.</summary>
     public static object ObserversOf(IServiceProvider client) => Observers.GetValue(client.GetRequiredService(Runtime))!;

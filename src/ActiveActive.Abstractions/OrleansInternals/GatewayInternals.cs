@@ -4,7 +4,7 @@ using static ActiveActive.OrleansMembers;
 
 namespace ActiveActive;
 
-/// <summary>What silos use of the internals of Orleans' gateway, the part of a silo that clients connect to.</summary>
+/// <summary>What a stopping silo uses of Orleans' gateway, to which clients connect. One of the <see cref="OptionalHooks"/>.</summary>
 internal static class GatewayInternals
 {
     private static Type Center => field ??= TypeOf("Runtime", "Runtime.Messaging.MessageCenter");

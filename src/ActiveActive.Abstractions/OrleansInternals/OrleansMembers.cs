@@ -12,7 +12,13 @@ internal static class OrleansMembers
     /// <summary>As in <c>Directory.Packages.props</c>.</summary>
     public const string Tested = "10.4.2";
 
+    /// <summary>Under which <see cref="Changed"/> keeps what has changed, in the exception's data.</summary>
+    public const string ChangeKey = "change";
+
     private const BindingFlags Any = BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>The version of Orleans in this process.</summary>
+    public static string? Running => VersionOf(typeof(IGrain));
 
     /// <exception cref="OrleansConfigurationException">Something that the class uses has changed.</exception>
     public static void Verify(Type internals)
@@ -22,8 +28,11 @@ internal static class OrleansMembers
 
     /// <summary>Stops the start of a process in which a hook has not taken effect.</summary>
     public static OrleansConfigurationException Changed(string what) => new(
-        $"ActiveActive.Orleans {VersionOf(typeof(OrleansMembers))} cannot work with Orleans {VersionOf(typeof(IGrain))}, which has changed "
-        + $"{what}. Use version {Tested} of all Microsoft.Orleans packages, or a release of ActiveActive.Orleans that names yours.");
+        $"ActiveActive.Orleans {VersionOf(typeof(OrleansMembers))} cannot work with Orleans {Running}, which has changed "
+        + $"{what}. Use version {Tested} of all Microsoft.Orleans packages, or a release of ActiveActive.Orleans that names yours.")
+    {
+        Data = { [ChangeKey] = what },
+    };
 
     /// <param name="assembly">Without <c>Orleans.</c>, as the name.</param>
     /// <param name="name">With its namespace.</param>

@@ -13,6 +13,9 @@ internal static class OrleansRegistrations
 
     public static Type IncomingTraces => OrleansMembers.TypeOf("Core", "Runtime.ActivityPropagationIncomingGrainCallFilter");
 
+    /// <summary>The hosted service that runs a silo.</summary>
+    public static Type SiloHost => field ??= OrleansMembers.TypeOf("Runtime", "Hosting.SiloHostedService");
+
     /// <summary>Whether an assembly is Orleans' own. Other people's libraries have such names, too.</summary>
     public static bool IsOrleans(Assembly assembly) => assembly.GetName().Name!.StartsWith("Orleans.", StringComparison.Ordinal)
         && assembly.GetCustomAttribute<AssemblyProductAttribute>()?.Product == "Microsoft Orleans";

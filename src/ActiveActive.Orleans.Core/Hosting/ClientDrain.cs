@@ -32,6 +32,8 @@ internal sealed partial class ClientDrain(
     public void Participate(ISiloLifecycle observer)
     {
         stop.Join(observer);
+        var hooks = OptionalHooks.Of(services);
+        if (!hooks.Has(typeof(GatewayInternals)) || !hooks.Has(typeof(StopInternals))) return;
         stop.On(StopPhase.Announcement, BeginAsync);
         stop.On(StopPhase.Callers, (share, token) => Task.WhenAll(Clients.Select(client => OutlastCallsAsync(client, share, token))));
     }

@@ -9,7 +9,7 @@ internal sealed class ConnectedClientLocator(IGrainLocator directory, IServicePr
     public static void Install(IServiceProvider services)
     {
         var before = SiloInternals.LocatorsOf(services);
-        SiloInternals.ReplaceLocators(
+        StopInternals.ReplaceLocators(
             services, type => type.IsClient() ? new ConnectedClientLocator(before(type), services) : before(type));
     }
 

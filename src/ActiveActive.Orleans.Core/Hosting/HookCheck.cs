@@ -12,7 +12,7 @@ using Orleans.Timers;
 
 namespace ActiveActive.Silo;
 
-/// <summary>Stops a silo in which one of our hooks into Orleans has not taken effect. Most would fail silently (O10).</summary>
+/// <summary>Stops a silo in which a hook into Orleans that it needs has not taken effect. Most fail silently (O10).</summary>
 internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle) =>
@@ -26,12 +26,14 @@ internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipa
             .AddLogStorageBasedLogConsistencyProviderAsDefault().AddStateStorageBasedLogConsistencyProvider(nameof(sample))
             .AddGrainService<GuestService>().Services;
         StartupTasks.Postpone(all);
-        StandInQueues.Install(all);
+        var queues = StandInQueues.Install(all);
         StandInJournals.Install(all);
         CallTraces.Restrict(all);
         Require(all.Any(one => one.ServiceType == typeof(StartupTasks.Postponed)), "how start-up tasks are registered");
         Require(all.Any(one => one.LikelyClass() == typeof(GuestService)), "how grain services are registered");
-        Require(AreOurs(typeof(Orleans.Streams.IQueueAdapterFactory)), "how stream providers are registered");
+        Require(
+            AreOurs(typeof(Orleans.Streams.IQueueAdapterFactory)) && queues.Factories.Values.All(StandInQueues.IsMemory),
+            "how stream providers are registered");
         Require(AreOurs(typeof(ILogViewAdaptorFactory)), "how log-consistency providers are registered");
         Require(AreOurs(typeof(IOutgoingGrainCallFilter)), "how its tracing filters are registered");
         Require(
@@ -52,7 +54,7 @@ internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipa
     {
         OrleansMembers.Verify(typeof(StreamInternals));
         OrleansMembers.Verify(typeof(SiloInternals));
-        OrleansMembers.Verify(typeof(GatewayInternals));
+        CheckOptional();
         CheckSample();
         CheckCalls();
         if (services.GetService<StrongReminders>() is not null && services.GetService<IReminderRegistry>() is { } registry)
@@ -63,6 +65,14 @@ internal sealed class HookCheck(IServiceProvider services) : ILifecycleParticipa
             types.TryGetGrainClass(StandInGrains.Rendezvous, out _) && types.TryGetGrainClass(StandInGrains.Queue, out _),
             "the grains of its streams");
         Require(await services.GetRequiredService<StrongTransactionAgent>().IsDistinctAsync(), "the ids of its transactions");
+    }
+
+    private void CheckOptional()
+    {
+        var (hooks, logger) = (OptionalHooks.Of(services), services.GetRequiredService<ILogger<HookCheck>>());
+        hooks.Check(typeof(StopInternals), "calls that are under way can fail when this silo or another stops", logger);
+        hooks.Check(typeof(GatewayInternals), "clients' calls that are under way can fail when this silo stops", logger);
+        hooks.Check(typeof(CrashInternals), "a silo that has crashed is noticed only by probes", logger);
     }
 
     private void CheckCalls()

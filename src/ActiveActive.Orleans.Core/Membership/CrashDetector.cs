@@ -48,8 +48,9 @@ internal sealed partial class CrashDetector(IServiceProvider services, TimeProvi
 
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        var silenceOf = SiloInternals.SilenceOfPeers(services);
-        var vote = SiloInternals.VotesOf(services);
+        if (!OptionalHooks.Of(services).Has(typeof(CrashInternals))) return Task.CompletedTask;
+        var silenceOf = CrashInternals.SilenceOfPeers(services);
+        var vote = CrashInternals.VotesOf(services);
         var stop = _stopping.Token;
         _watching = Task.Run(() => WatchAsync(silenceOf, vote, stop), CancellationToken.None);
         return Task.CompletedTask;
@@ -61,7 +62,7 @@ internal sealed partial class CrashDetector(IServiceProvider services, TimeProvi
         await _watching.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task WatchAsync(Func<SiloAddress, TimeSpan?> silenceOf, SiloInternals.VoteAgainst vote, CancellationToken stop)
+    private async Task WatchAsync(Func<SiloAddress, TimeSpan?> silenceOf, CrashInternals.VoteAgainst vote, CancellationToken stop)
     {
         var silos = services.GetRequiredService<ISiloStatusOracle>();
         SiloAddress[] suspects = [];

@@ -40,6 +40,8 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
         HomeSite = value.HomeSite;
         _state = state;
         OrleansMembers.Verify(typeof(ClientInternals));
+        OptionalHooks.Of(application).Check(
+            typeof(ClientStopInternals), "calls that are under way can fail when a silo stops", loggers.CreateLogger<MultiClusterClient>());
         _carrier = BuildCarrier(value.Clusters.First(c => c.Site == value.HomeSite), loggers);
         _observers = new(_carrier.Services);
         _services = new(this, application, _carrier.Services, _observers.Streams);

@@ -9,9 +9,10 @@ internal sealed class OpenCalls(IServiceProvider client, StoppingSilos stopping,
         if (stopping.Add(silo, active))
             return new(await CallerDrain.AnswerAsync(() => routed.Count, TimeProvider.System).ConfigureAwait(false), IsOfSite: true);
 
-        ClientInternals.StopSending(client, gateway);
+        if (!OptionalHooks.Of(client).Has(typeof(ClientStopInternals))) return new(0, IsOfSite: false);
+        ClientStopInternals.StopSending(client, gateway);
         var open = CallerDrain.AnswerAsync(
-            () => ClientInternals.OpenCallsOf(client), sentTo => gateway.Endpoint.Equals(sentTo.Endpoint), TimeProvider.System);
+            () => ClientStopInternals.OpenCallsOf(client), sentTo => gateway.Endpoint.Equals(sentTo.Endpoint), TimeProvider.System);
         return new(await open.ConfigureAwait(false), IsOfSite: false);
     }
 }

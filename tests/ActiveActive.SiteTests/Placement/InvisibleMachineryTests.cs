@@ -53,7 +53,7 @@ public sealed class InvisibleMachineryTests
         }));
 
         Assert.Contains(
-            $"Orleans {OrleansMembers.Tested}, which has changed how its reminder service is registered. Use version", $"{error}",
+            $"Orleans {OrleansMembers.Running}, which has changed how its reminder service is registered. Use version", $"{error}",
             StringComparison.Ordinal);
     }
 

@@ -34,8 +34,17 @@ public sealed partial class OrleansInternalsTests
 
     [Fact]
     public void Lookup_OfWhatOrleansHasChanged_NamesItWithTheVersionsAndTheRemedy() => Assert.Matches(
-        $@"^ActiveActive.Orleans \d\S+ cannot work with Orleans {OrleansMembers.Tested}, which has changed GrainId.gone. Use version",
+        $@"^ActiveActive.Orleans \d\S+ cannot work with Orleans {OrleansMembers.Running}, which has changed GrainId.gone. Use version",
         Assert.Throws<OrleansConfigurationException>(() => OrleansMembers.Getter<int>(typeof(GrainId), "gone")).Message);
+
+    /// <summary>A silo would only warn of these.</summary>
+    [Theory]
+    [InlineData(typeof(StopInternals))]
+    [InlineData(typeof(GatewayInternals))]
+    [InlineData(typeof(CrashInternals))]
+    [InlineData(typeof(ClientStopInternals))]
+    [InlineData(typeof(TestInternals))]
+    public void OptionalHooks_InThisOrleans_AreAllThere(Type internals) => OrleansMembers.Verify(internals);
 
     [Fact]
     public void Packages_AsCheckedOut_AcceptOnlyPatchesOfTheTestedOrleans()

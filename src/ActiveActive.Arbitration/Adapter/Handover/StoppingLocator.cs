@@ -16,9 +16,10 @@ internal sealed partial class StoppingLocator(
     /// <summary>Call it as the silo begins to stop, so that no call pays for it before.</summary>
     public static void Install(IServiceProvider services)
     {
+        if (!OptionalHooks.Of(services).Has(typeof(StopInternals))) return;
         var (orleans, activations) = (SiloInternals.LocatorsOf(services), SiloInternals.ActivationsOf(services));
         var (silo, logger) = (services.GetRequiredService<ISiloStatusOracle>(), services.GetRequiredService<ILogger<StoppingLocator>>());
-        SiloInternals.ReplaceLocators(
+        StopInternals.ReplaceLocators(
             services, type => type.IsClient() ? orleans(type) : new StoppingLocator(orleans(type), silo, activations, logger));
     }
 
