@@ -27,29 +27,40 @@ internal sealed class EventHubsPackage : ISiloPackage
     private static void AddProvider(ISiloBuilder silo, string site, SiloSettings settings, HubSection hub, Func<string>? password)
     {
         var (name, section) = (StreamsHosting.NameOf(site), settings.Streams);
-        silo.Services.AddOptions<EventHubOptions>(name).Configure(options => Reach(options, section, hub, password));
+        silo.Services.AddOptions<EventHubOptions>(name)
+            .Configure<IServiceProvider>((options, services) => Reach(options, section, Connector(services)));
         // By default it would start from now and miss the events waiting in the hub.
         silo.Services.AddOptions<EventHubReceiverOptions>(name).Configure(options => options.StartFromNow = false);
         silo.Services.AddKeyedSingleton<IStreamQueueCheckpointerFactory>(name, (services, _) => new StoreCheckpoints(
             services.GetRequiredService<ISiteNotes>(), $"{{{settings.Silo.ServiceId}:streams}}/{name}/{section.Hub}",
-            async () => (await AskAsync(section, hub, password, new EventHubsRetryOptions(), CancellationToken.None)).CreatedOn));
+            async () => (await AskAsync(section, Connector(services), new EventHubsRetryOptions(), CancellationToken.None)).CreatedOn));
         silo.AddPersistentStreams(name, Create, StreamsHosting.Configure);
 
         ApplicationHub Create(IServiceProvider services, string _) => ApplicationHub.Create(services, name, new HubPartitions(
-            site, section, async stop => (await AskAsync(section, hub, password, Once, stop)).PartitionIds.Length,
+            site, section, async stop => (await AskAsync(section, Connector(services), Once, stop)).PartitionIds.Length,
             services.GetRequiredService<TimeProvider>(), services.GetRequiredService<ILogger<HubPartitions>>()));
+
+        Func<EventHubConnection> Connector(IServiceProvider services)
+        {
+            var connections = services.GetRequiredService<SiteConnections>();
+            return () =>
+            {
+                var reach = new EventHubStreamOptions();
+                HubReach.Apply(hub, password, reach);
+                connections.Configure(SiteId.Parse(site), reach);
+                return Connect(section, reach);
+            };
+        }
     }
 
-    private static void Reach(EventHubOptions options, StreamsSection section, HubSection hub, Func<string>? password)
+    private static void Reach(EventHubOptions options, StreamsSection section, Func<EventHubConnection> connect)
     {
         options.ConnectionOptions = new EventHubConnectionOptions(); // Connect has them
-        options.ConfigureEventHubConnection(_ => Connect(section, hub, password), section.Hub, section.ConsumerGroup);
+        options.ConfigureEventHubConnection(_ => connect(), section.Hub, section.ConsumerGroup);
     }
 
-    private static EventHubConnection Connect(StreamsSection section, HubSection hub, Func<string>? password)
+    private static EventHubConnection Connect(StreamsSection section, EventHubStreamOptions reach)
     {
-        var reach = new EventHubStreamOptions();
-        HubReach.Apply(hub, password, reach);
         var how = new EventHubConnectionOptions
         {
             TransportType = reach.UseWebSockets ? EventHubsTransportType.AmqpWebSockets : EventHubsTransportType.AmqpTcp,
@@ -60,9 +71,9 @@ internal sealed class EventHubsPackage : ISiloPackage
     }
 
     private static async Task<EventHubProperties> AskAsync(
-        StreamsSection section, HubSection hub, Func<string>? password, EventHubsRetryOptions retries, CancellationToken cancellationToken)
+        StreamsSection section, Func<EventHubConnection> connect, EventHubsRetryOptions retries, CancellationToken cancellationToken)
     {
-        await using var connection = Connect(section, hub, password);
+        await using var connection = connect();
         await using var client = new EventHubConsumerClient(
             section.ConsumerGroup, connection, new EventHubConsumerClientOptions { RetryOptions = retries });
         return await client.GetEventHubPropertiesAsync(cancellationToken);

@@ -7,11 +7,10 @@ namespace ActiveActive.Silo.Streams;
 /// <inheritdoc cref="IHubStreams"/>
 internal sealed class OrleansHubStreams(IServiceCollection registered) : IHubStreams
 {
-    public bool IsFactory(Type type) => type == typeof(EventHubAdapterFactory) || type == typeof(ApplicationHub);
-
-    public string? ObstacleOf(string provider, Type factory) => factory == typeof(EventHubAdapterFactory)
-        && registered.Any(s => s.ServiceType == typeof(IEventHubDataAdapter) && (s.ServiceKey is null || provider.Equals(s.ServiceKey)))
-            ? "A provider with an IEventHubDataAdapter of its own cannot be shared." : null;
+    public QueueKind? KindOf(string provider, Type factory) =>
+        factory == typeof(ApplicationHub) || (factory == typeof(EventHubAdapterFactory) && !HasOwnFormat(provider)) ? QueueKind.Hub
+        : factory.IsAssignableTo(typeof(EventHubAdapterFactory)) ? QueueKind.AdaptedHub
+        : null;
 
     public Func<CancellationToken, Task<string>> NamerOf(string provider, IServiceProvider services)
     {
@@ -25,4 +24,7 @@ internal sealed class OrleansHubStreams(IServiceCollection registered) : IHubStr
             return FormattableString.Invariant($"{hub.Name}/{hub.CreatedOn.ToUnixTimeMilliseconds()}");
         };
     }
+
+    private bool HasOwnFormat(string provider) =>
+        registered.Any(s => s.ServiceType == typeof(IEventHubDataAdapter) && (s.ServiceKey is null || provider.Equals(s.ServiceKey)));
 }

@@ -39,7 +39,11 @@ internal sealed class RedisHosting : IStoreHosting
         // The store client's exceptions have to travel between silos.
         silo.Services.Configure<ExceptionSerializationOptions>(
             exceptions => exceptions.SupportedNamespacePrefixes.Add(typeof(RedisException).Namespace!));
-        silo.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(configuration));
+        silo.Services.AddSingleton<IConnectionMultiplexer>(services =>
+        {
+            services.GetService<SiteConnections>()?.For("Store", options)(configuration);
+            return ConnectionMultiplexer.Connect(Guard(configuration, options));
+        });
         silo.Services.AddSingleton<ISiteNotes, RedisSiteNotes>().AddSingleton<ISiteKeys, RedisKeys>();
         AddProvider(StoreHosting.RedisName);
         AddStorage(SiteStoreName, DefaultStorage.SiteStore);
@@ -73,6 +77,12 @@ internal sealed class RedisHosting : IStoreHosting
     {
         var configuration = StoreConnectionString.Parse(options.ConnectionString);
         if (password is not null) configuration.FollowPassword(password);
+        return configuration;
+    }
+
+    /// <summary>What the guarantees need, whatever the application has set.</summary>
+    private static ConfigurationOptions Guard(ConfigurationOptions configuration, StoreOptions options)
+    {
         // An unreachable store makes the silo not ready, but does not stop it: it connects when the store is back.
         configuration.AbortOnConnectFail = false;
         configuration.ReconnectRetryPolicy = new LinearRetry(ReconnectMilliseconds);

@@ -20,6 +20,12 @@ public sealed class ScriptedStoreOptions
     [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
     public Func<string>? CurrentPassword { get; set; }
 
+    /// <summary>
+    /// Lets the application change the options of the store's client library. Call it with them before each client is made.
+    /// </summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public Action<object>? ConfigureClient { get; set; }
+
     /// <summary>Longest wait for an answer. A call that exceeds it has an unknown outcome. Default 2 s; 50 ms to 60 s.</summary>
     /// <remarks>Shorter reports a slow store sooner; too short turns slow flushes into unknown outcomes.</remarks>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(2);

@@ -35,6 +35,10 @@ public sealed class EventHubStreamOptions
     /// <summary>The credential for <see cref="Namespace"/>, e.g. a managed identity. None is looked up if this is unset.</summary>
     public TokenCredential? Credential { get; set; }
 
+    /// <summary>With Redis: lets the application change the options of the client library.</summary>
+    [Experimental(Experiments.Providers), EditorBrowsable(EditorBrowsableState.Never)]
+    public Action<object>? ConfigureRedis { get; set; }
+
     /// <summary>With AMQP: connects over port 443, for networks that block others.</summary>
     public bool UseWebSockets { get; set; }
 

@@ -23,22 +23,29 @@ public static class ActiveActiveSilo
     public static WebApplicationBuilder AddActiveActiveSilo(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        var settings = AddTo(SiloHostBuilder.Of(builder), configure);
+        // Several silos of a site may share a machine, so they get no default address.
+        OwnAddresses.Keep(builder, otherwise: settings.Memory is null ? null : "http://localhost:5000");
+        BuiltWebAssets.UseIfNamed(builder);
+        return builder;
+    }
+
+    /// <summary>What is the same for every kind of host.</summary>
+    internal static SiloSettings AddTo(SiloHostBuilder builder, Action<ISiloBuilder>? configure)
+    {
         StartMistakes.Tell(static _ => null);
         var memory = LoneSite.IsMeant(builder.Configuration) ? LoneSite.Add(builder.Services) : null;
         var mayHaveMembers = configure is not null || builder.Configuration.GetSection("Orleans:Clustering").Exists();
         var settings = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
         ExplainFailures(settings.Silo.OperationsUrl);
         builder.AddSilo(settings, TimeProvider.System);
-        // Several silos of a site may share a machine, so they get no default address.
-        OwnAddresses.Keep(builder, otherwise: memory is null ? null : "http://localhost:5000");
-        BuiltWebAssets.UseIfNamed(builder);
         builder.Extend(configure);
         StartupTasks.ExpectCalls(builder.Services);
         WebKeysHosting.AddTo(builder.Services, () => settings.WebKeys);
         // An in-process site needs no shared membership table, and must not join other silos.
         if (memory is not null) builder.Services.AddSingleton<IMembershipTable>(memory.Members);
         builder.Services.RequireMembership();
-        return builder;
+        return settings;
     }
 
     /// <summary>The explanation lasts as long as the process, so its closure must not be one that also holds the application.</summary>

@@ -17,6 +17,8 @@ internal sealed class RequestDrain(SiloStop stop, IHostApplicationLifetime appli
         application.StopApplication();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(share);
-        await services.GetRequiredService<IServer>().StopAsync(limit.Token).ConfigureAwait(false);
+        await Task.WhenAll(
+            services.GetService<IServer>()?.StopAsync(limit.Token) ?? Task.CompletedTask,
+            services.GetService<PagesServer>()?.StopAsync(limit.Token) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 }

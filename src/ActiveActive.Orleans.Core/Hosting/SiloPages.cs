@@ -18,6 +18,27 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
 {
     private static readonly object Mark = new();
 
+    public static void AddTo(SiloHostBuilder builder, SiloSettings settings, OperationsKey? key)
+    {
+        var services = builder.Services;
+        services.AddSingleton(provider => new SiloPages(
+            settings, key, provider.GetServices<OperatorsPage>(), provider.GetRequiredService<StartingProbes>()));
+        if (!builder.SharesServer)
+        {
+            PagesServer.AddTo(services);
+            return;
+        }
+
+        services.Configure<KestrelServerOptions>(kestrel => Listen(kestrel, settings));
+        // The first filter is the outermost.
+        var filter = ServiceDescriptor.Singleton<IStartupFilter>(provider => provider.GetRequiredService<SiloPages>());
+        services.Insert(0, filter);
+        builder.AtBuild(() =>
+        {
+            if (services.Remove(filter)) services.Insert(0, filter);
+        });
+    }
+
     /// <summary>Opens the listener.</summary>
     public static void Listen(KestrelServerOptions kestrel, SiloSettings settings)
     {
@@ -42,18 +63,24 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
     {
         app.Use(application =>
         {
-            var pages = new ApplicationBuilder(app.ApplicationServices);
-            pages.UseRouting();
-            pages.Use(page => context =>
-                context.GetEndpoint() is null ? application(context) : UntracedRequests.ServeAsync(context, page));
-            pages.UseOperationsKey(key);
-            pages.UseEndpoints(Map);
-            var served = pages.Build();
+            var served = Build(app.ApplicationServices, application);
             return context => IsOurs(context) ? served(context) : application(context);
         });
         next(app);
         starting.Dispose();
     };
+
+    /// <param name="services">The application's.</param>
+    /// <param name="application">Answers what is none of these pages.</param>
+    public RequestDelegate Build(IServiceProvider services, RequestDelegate application)
+    {
+        var pages = new ApplicationBuilder(services);
+        pages.UseRouting();
+        pages.Use(page => context => context.GetEndpoint() is null ? application(context) : UntracedRequests.ServeAsync(context, page));
+        pages.UseOperationsKey(key);
+        pages.UseEndpoints(Map);
+        return pages.Build();
+    }
 
     private static bool IsOurs(HttpContext context) => context.Features.Get<IConnectionItemsFeature>()?.Items.ContainsKey(Mark) == true;
 

@@ -45,6 +45,9 @@ public sealed record SiloSettings(
     /// <summary>The site's in-process infrastructure; null if it is reached through the settings.</summary>
     internal InMemorySite? Memory { get; init; }
 
+    /// <summary>Whether a test cluster has chosen its addresses. They may be those of a transport in memory, with no socket.</summary>
+    internal bool HasOwnTransport { get; init; }
+
     /// <summary>Its certificates.</summary>
     internal SiloSecurity Security { get; init; } = new(null, null, []);
 

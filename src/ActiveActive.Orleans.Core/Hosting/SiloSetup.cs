@@ -19,14 +19,14 @@ namespace ActiveActive.Silo;
 internal static class SiloSetup
 {
     /// <returns>The key for dashboard and faults; null if there is none.</returns>
-    public static OperationsKey? AddSilo(this WebApplicationBuilder builder, SiloSettings settings, TimeProvider time)
+    public static OperationsKey? AddSilo(this SiloHostBuilder builder, SiloSettings settings, TimeProvider time)
     {
         var (services, key) = (builder.Services, ReadKey(settings.Silo));
         if (key is not null)
             PlainTextRule.RefusePlaceholder(
                 "Silo:OperationsKeyFile", settings.Silo.OperationsKeyFile, key, IPAddress.IsLoopback(settings.OperationsAddress));
         settings.Security.AddTo(services);
-        builder.WebHost.ConfigureKestrel(kestrel => SiloPages.Listen(kestrel, settings));
+        var hostOfOrleans = services.FirstOrDefault(IsHostOfOrleans);
         services.Configure<HostOptions>(o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
         services.AddSingleton(time);
         services.AddSingleton(settings).AddSingleton<UnfinishedWork>();
@@ -39,11 +39,11 @@ internal static class SiloSetup
         VisibleLogs.AddTo(services);
         services.AddHostedService<StarvationGuard>();
         services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
-        var pages = ServiceDescriptor.Singleton<IStartupFilter>(provider => new SiloPages(
-            settings, key, provider.GetServices<OperatorsPage>(), provider.GetRequiredService<StartingProbes>()));
-        services.Insert(0, pages);
+        SiloPages.AddTo(builder, settings, key);
         AddSiteLink(builder, settings);
         if (settings.Memory is { } memory) AddLinkInMemory(services, settings, memory);
+        // Where Orleans was added first, it must still start after the link, and stop before it.
+        if (hostOfOrleans is not null && services.Remove(hostOfOrleans)) services.Add(hostOfOrleans);
         var packages = SiloPackages.Load();
         builder.UseOrleans(silo =>
         {
@@ -54,18 +54,17 @@ internal static class SiloSetup
         Cover(services);
         LinkServer.AddTo(services);
         StartupTasks.AddTo(services);
-        builder.Host.ConfigureContainer<object>((_, _) =>
+        builder.AtBuild(() =>
         {
             Cover(services);
+            StrongTransactionAgent.Install(services);
             SiloStop.AddClockTo(services);
-            // The first filter is the outermost.
-            if (services.Remove(pages)) services.Insert(0, pages);
         });
         return key;
     }
 
     /// <summary>Applies the application's silo configuration.</summary>
-    public static void Extend(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure)
+    public static void Extend(this SiloHostBuilder builder, Action<ISiloBuilder>? configure)
     {
         if (configure is null) return;
         StartupTasks.Watch(builder.Services, () => builder.UseOrleans(configure));
@@ -86,6 +85,9 @@ internal static class SiloSetup
         IncomingCalls.PutFirst(services);
     }
 
+    private static bool IsHostOfOrleans(ServiceDescriptor service) =>
+        service.ServiceType == typeof(IHostedService) && service.RegisteredClass() == OrleansRegistrations.SiloHost;
+
     private static OperationsKey? ReadKey(SiloOptions options)
     {
         if (options.OperationsKeyFile.Length == 0) return null;
@@ -100,7 +102,7 @@ internal static class SiloSetup
         }
     }
 
-    private static void AddSiteLink(WebApplicationBuilder builder, SiloSettings settings)
+    private static void AddSiteLink(SiloHostBuilder builder, SiloSettings settings)
     {
         var section = new SettingsView(builder.Configuration).Ours<SiteLinkOptions>("SiteLink", new());
         builder.Services.AddSiteLink(section, link =>
@@ -129,17 +131,24 @@ internal static class SiloSetup
         services.Replace(ServiceDescriptor.Singleton<ISiteLink>(provider => provider.GetRequiredService<VolatileLink>()));
     }
 
-    private static void Configure(ISiloBuilder silo, SiloSettings settings, ISiloPackage[] packages)
+    private static void UseSockets(ISiloBuilder silo, SiloSettings settings)
     {
         var options = settings.Silo;
-        silo.Configure<ClusterOptions>(o => (o.ServiceId, o.ClusterId) = (options.ServiceId, options.ClusterId));
-        silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = options.Name);
         silo.ConfigureEndpoints(settings.Address, options.SiloPort!.Value, options.GatewayPort!.Value, listenOnAnyHostAddress: false);
         silo.Configure<EndpointOptions>(o =>
         {
             o.SiloListeningEndpoint = new IPEndPoint(settings.ListenAddress, options.SiloPort!.Value);
             o.GatewayListeningEndpoint = new IPEndPoint(settings.ListenAddress, options.GatewayPort!.Value);
         });
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CrashDetector>();
+    }
+
+    private static void Configure(ISiloBuilder silo, SiloSettings settings, ISiloPackage[] packages)
+    {
+        var options = settings.Silo;
+        silo.Configure<ClusterOptions>(o => (o.ServiceId, o.ClusterId) = (options.ServiceId, options.ClusterId));
+        silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = options.Name);
+        if (!settings.HasOwnTransport) UseSockets(silo, settings);
         silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = options.RememberedPlaces);
         silo.Configure<SiloMessagingOptions>(o => o.ResponseTimeout = o.SystemResponseTimeout = options.ResponseTimeout);
         // Gateways probe their connections through 32 stateless Orleans grains; by default each checks for idle workers twice a second.

@@ -32,7 +32,7 @@ public sealed class StandaloneSilo : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(configure);
         var builder = HostProgram.CreateBuilder(args);
         var settings = SiloSettings.Read(builder.Configuration);
-        var key = builder.AddSilo(settings, time ?? TimeProvider.System);
+        var key = SiloHostBuilder.Of(builder).AddSilo(settings, time ?? TimeProvider.System);
         StartupTasks.Watch(builder.Services, () => configure(builder, settings));
 
         var app = builder.Build();

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActiveActive.Silo;
 
 /// <summary>One of a silo's stores, reached without admitting it. Every method may throw <see cref="StoreException"/>.</summary>
-internal sealed class GuardedStore(SiloSettings settings, int number, string key, StoreOptions options)
+internal sealed class GuardedStore(SiloSettings settings, SiteConnections connections, int number, string key, StoreOptions options)
 {
     private readonly Func<string>? _password = PasswordFile.Follow(
         $"{key}:PasswordFile", options.PasswordFile, "the store", keepsSpaces: true);
@@ -59,6 +59,7 @@ internal sealed class GuardedStore(SiloSettings settings, int number, string key
     {
         Provider = options.Provider, ConnectionString = options.ConnectionString, CurrentPassword = _password, OnlyReads = onlyReads,
         Needed = StoreDurability.None, Declared = options.Durability, CallTimeout = settings.Store.CommandTimeout,
+        ConfigureClient = connections.For(key, options),
     };
 
     /// <param name="Label">What the store says of itself.</param>

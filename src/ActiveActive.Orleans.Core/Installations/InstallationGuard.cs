@@ -8,7 +8,7 @@ namespace ActiveActive.Silo;
 /// <summary>Keeps a silo from starting on another's store or arbiter, before it has written anything, and labels its own (O7).</summary>
 /// <remarks>What does not answer at the start is compared when it is admitted, through the <see cref="StoreClaim"/>.</remarks>
 internal sealed partial class InstallationGuard(
-    SiloSettings settings, IServiceProvider services, TimeProvider time, ILogger<InstallationGuard> logger)
+    SiloSettings settings, SiteConnections connections, IServiceProvider services, TimeProvider time, ILogger<InstallationGuard> logger)
     : BackgroundService, ILifecycleParticipant<ISiloLifecycle>
 {
     private const int FirstLooks = 120;
@@ -16,7 +16,10 @@ internal sealed partial class InstallationGuard(
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
     private readonly GuardedStore[] _stores =
-        [.. ShardHosting.StoresOf(settings.Store).Select(store => new GuardedStore(settings, store.Number, store.Key, store.Options))];
+    [
+        .. ShardHosting.StoresOf(settings.Store)
+            .Select(store => new GuardedStore(settings, connections, store.Number, store.Key, store.Options)),
+    ];
 
     /// <summary>The incarnation under which each store was seen with its label. The next may have lost it.</summary>
     private readonly Dictionary<int, string> _labelled = [];

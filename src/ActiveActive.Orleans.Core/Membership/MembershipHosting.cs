@@ -1,6 +1,7 @@
 using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
+using Npgsql;
 using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
@@ -8,6 +9,8 @@ namespace ActiveActive.Silo;
 /// <summary>Puts the silo into the cluster of its site.</summary>
 internal static class MembershipHosting
 {
+    private const string Section = "Membership";
+
     /// <summary>Twice as long as Orleans lets a silo try to join.</summary>
     private static readonly TimeSpan LeastDefunctAfter = 2 * new ClusterMembershipOptions().MaxJoinAttemptTime;
 
@@ -17,7 +20,7 @@ internal static class MembershipHosting
         // Out-of-process clients need a table they can read. With neither, the application configures its own Orleans membership provider.
         if (options.ConnectionString.Length > 0) silo.UseDatabase(MembershipDialect.Create(options.Invariant, options.ConnectionString));
         else if (memory is not null) silo.Services.AddSingleton<IMembershipTable>(memory.Members);
-        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, CrashDetector>().AddMembershipDefaults(options);
+        silo.Services.AddMembershipDefaults(options);
         return silo;
     }
 
@@ -73,6 +76,20 @@ internal static class MembershipHosting
         {
             o.Invariant = dialect.Invariant;
             o.ConnectionString = dialect.ConnectionString;
+        });
+        // A service, so that it is disposed of with the silo.
+        silo.Services.AddKeyedSingleton(Section, (services, _) =>
+        {
+            var builder = new NpgsqlDataSourceBuilder(dialect.ConnectionString);
+            services.GetRequiredService<SiteConnections>().For(Section)(builder);
+            return builder.Build();
+        });
+        silo.Services.AddOptions<AdoNetClusteringSiloOptions>().PostConfigure<IServiceProvider>((o, services) =>
+        {
+            if (dialect.Invariant == MembershipDialect.PostgreSql && services.GetRequiredService<SiteConnections>().ChangesPostgreSql)
+                o.DataSource ??= services.GetRequiredKeyedService<NpgsqlDataSource>(Section);
+            // Orleans takes only one of the two.
+            if (o.DataSource is not null) o.ConnectionString = null!;
         });
     }
 }

@@ -2,7 +2,9 @@ using System.Data.Common;
 using System.Globalization;
 using ActiveActive.Operations;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Options;
 using Npgsql;
+using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
 
@@ -12,7 +14,8 @@ namespace ActiveActive.Silo;
 /// </summary>
 /// <remarks>Scripts are numbered and never edited once released; the database records the last one applied. A database with a newer schema
 /// is rejected, because this silo's queries may no longer be correct on it.</remarks>
-internal sealed partial class MembershipSchema(MembershipDialect dialect, TimeProvider time, ILogger<MembershipSchema> logger)
+internal sealed partial class MembershipSchema(
+    MembershipDialect dialect, TimeProvider time, ILogger<MembershipSchema> logger, IOptions<AdoNetClusteringSiloOptions>? orleans = null)
 {
     /// <summary>The newest schema version this silo knows.</summary>
     public const int Version = 1;
@@ -56,7 +59,7 @@ internal sealed partial class MembershipSchema(MembershipDialect dialect, TimePr
 
     private async Task ApplyOnceAsync(CancellationToken cancellationToken)
     {
-        await using var connection = dialect.Connect();
+        await using var connection = orleans?.Value.DataSource?.CreateConnection() ?? dialect.Connect();
         await PrepareFileAsync(connection, cancellationToken);
         await ExecuteAsync(connection, dialect.BeginExclusive, cancellationToken);
         // Check first instead of using IF NOT EXISTS, which fails for a user who may not create tables even if they already exist.

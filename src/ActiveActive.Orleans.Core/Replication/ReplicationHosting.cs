@@ -21,6 +21,11 @@ internal static class ReplicationHosting
         var keys = settings.Memory?.World.Keys ?? ReadKeys(section);
         var reach = settings.Memory is { } memory ? memory.Reach : Reach(section);
         var peers = settings.Memory?.Others ?? [.. section.Hubs.Keys.Select(SiteId.Parse).Where(site => site != settings.Site)];
+        silo.Services.AddOptions<ReplicationOptions>().PostConfigure<SiteConnections>((options, connections) =>
+        {
+            options.Hub += hub => connections.Configure(settings.Site, hub);
+            foreach (var peer in peers) options.Peers[peer] += hub => connections.Configure(peer, hub);
+        });
         return silo.UseReplicatedState(peers, options =>
         {
             options.Store.ServiceId = settings.Silo.ServiceId;

@@ -21,7 +21,7 @@ internal static class ShardHosting
         var services = silo.Services;
         Shard[] shards =
         [
-            .. StoresOf(settings.Store).Select(store => new Shard(store.Number, store.Options, settings.Store.CommandTimeout,
+            .. StoresOf(settings.Store).Select(store => new Shard(store.Number, store.Key, store.Options, settings.Store.CommandTimeout,
                 PasswordFile.Follow($"{store.Key}:PasswordFile", store.Options.PasswordFile, "the store", keepsSpaces: true))),
         ];
         services.AddSingleton(provider => new LayoutRecord(provider.GetRequiredService<IArbiter>(), settings.Site));
@@ -54,13 +54,14 @@ internal static class ShardHosting
             views.OpenViews(patient.Reach(provider, StoreDurability.ProcessDeath), serviceId, shard.Logger(provider)));
     }
 
-    private sealed record Shard(int Number, StoreOptions Options, TimeSpan CallTimeout, Func<string>? Password)
+    private sealed record Shard(int Number, string Key, StoreOptions Options, TimeSpan CallTimeout, Func<string>? Password)
     {
         public ScriptedStoreOptions Reach(IServiceProvider services, StoreDurability needed) => new()
         {
             Provider = Options.Provider, ConnectionString = Options.ConnectionString, CurrentPassword = Password, Needed = needed,
             Declared = Options.Durability, CallTimeout = CallTimeout, Standings = services.GetRequiredService<StoreStandings>().Of(Number),
             Claim = services.GetRequiredService<InstallationGuard>().ClaimOf(Number),
+            ConfigureClient = services.GetRequiredService<SiteConnections>().For(Key, Options),
         };
 
         public ILogger Logger(IServiceProvider services) =>

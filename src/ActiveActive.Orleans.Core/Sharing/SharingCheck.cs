@@ -25,8 +25,8 @@ internal sealed class SharingCheck(
     {
         var (options, known) = (grains.Options, grains.Classes.SelectMany(GrainSharing.NamesOf).ToHashSet());
         foreach (var name in registered.Streams.Where(name => options.Strong.Contains($"stream:{name}")))
-            if (services.GetRequiredService<Streams.SharedStreams>().ObstacleOf(name) is { } obstacle)
-                yield return $"Sharing:Strong has 'stream:{name}'. {obstacle} Remove the name.";
+            if (services.GetRequiredService<Streams.SharedStreams>().KindOf(name) is null)
+                yield return $"Sharing:Strong has 'stream:{name}'. {SharingReport.NotPersistent} Remove the name.";
         known.UnionWith(registered.EventNames.Concat(registered.Storage.Keys.Select(name => $"storage:{name}")));
         foreach (var name in options.Strong.Except(known))
             yield return Unknown("Strong", name, "grain class, or namespace or assembly of a grain class,", known);

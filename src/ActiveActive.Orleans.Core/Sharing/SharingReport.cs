@@ -16,6 +16,8 @@ internal sealed partial class SharingReport(
     SharedGrains grains, Registrations registered, SharedStreams streams, SiloSettings settings, IServiceProvider services,
     ILogger<SharingReport> logger)
 {
+    public const string NotPersistent = "Only providers that are added with AddPersistentStreams can be shared.";
+
     private const string MissedEvents = "Events do not cross the sites or follow a shared grain, so a subscriber can miss them.";
 
     private SharingOptions Options => grains.Options;
@@ -125,10 +127,19 @@ internal sealed partial class SharingReport(
 
     private SharingEntry OfStream(string name)
     {
-        var (setting, obstacle) = ($"stream:{name}", streams.ObstacleOf(name));
-        if (obstacle is null && SharedStreams.IsWanted(Options, setting))
-            return new("stream", name, "events and subscriptions are strong state");
-        var remedy = obstacle ?? HowToShare(setting);
+        var (setting, kind) = ($"stream:{name}", streams.KindOf(name));
+        if (streams.IsWanted(name))
+            return new("stream", name, kind == QueueKind.Broker
+                ? "events and subscriptions are strong state; the broker is still read, but gets no events from the silos"
+                : "events and subscriptions are strong state");
+        var remedy = kind switch
+        {
+            null => NotPersistent,
+            QueueKind.Broker => $"To share it, add '{setting}' to Sharing:Strong. Strong state then replaces its broker: what is in its "
+                + "queues is still delivered, but other programs that read them get no more events from your silos.",
+            QueueKind.AdaptedHub => $"To share it, add '{setting}' to Sharing:Strong. Its events still go to the hub first.",
+            _ => HowToShare(setting),
+        };
         return !settings.StreamProviders.Contains(name) ? PerSite("stream", name, setting, $"{MissedEvents}{NameSubscribers()} {remedy}")
             : !grains.Classes.Any(MaySubscribeOnce) ? new("stream", name, "each site reads all its events (Streams:Hub)")
             : PerSite(

@@ -3,6 +3,7 @@ using ActiveActive.Operations;
 using ActiveActive.Operations.Web;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -29,6 +30,7 @@ internal static class StartupHook
             UsesEventHubs = settings.Streams.Hub.Length > 0,
             OverridesCluster = (cluster.ServiceId, cluster.ClusterId) != (settings.Silo.ServiceId, settings.Silo.ClusterId),
             HasConnections = WebStateReport.HasConnections(services),
+            IsWorker = !services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IServer)),
         };
     }
 

@@ -35,7 +35,7 @@ internal sealed class ProvidedStore(IStoreProvider provider) : IStoreHosting
         {
             Provider = provider, ConnectionString = options.ConnectionString, CurrentPassword = password, Needed = needed,
             Declared = options.Durability, CallTimeout = options.CommandTimeout, Standings = services.GetRequiredService<StoreStandings>(),
-            Claim = options.Claim,
+            Claim = options.Claim, ConfigureClient = services.GetRequiredService<SiteConnections>().For("Store", options),
         });
         silo.Services.AddSingleton(services => provider.OpenSiteStates(
             services.GetRequiredService<Reach>()(StoreDurability.ProcessDeath), ServiceIdOf(services),

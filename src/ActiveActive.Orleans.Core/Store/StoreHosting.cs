@@ -13,15 +13,18 @@ internal static class StoreHosting
     public static ISiloBuilder AddSiteStore(this ISiloBuilder silo, StoreOptions options)
     {
         var password = PasswordFile.Follow("Store:PasswordFile", options.PasswordFile, "the store", keepsSpaces: true);
+        SiteConnections.AddTo(silo.Services);
         // All users of the site's store connect the same way.
-        silo.Services.PostConfigure<RedisStrongStoreOptions>(strong =>
+        silo.Services.AddOptions<RedisStrongStoreOptions>().PostConfigure<SiteConnections>((strong, connections) =>
         {
+            strong.ConfigureClient = connections.For("Store", options);
             strong.CurrentPassword = password;
             strong.Declared = options.Durability;
             strong.Claim = options.Claim;
         });
-        silo.Services.PostConfigure<ReplicationOptions>(replicated =>
+        silo.Services.AddOptions<ReplicationOptions>().PostConfigure<SiteConnections>((replicated, connections) =>
         {
+            replicated.Store.Connection.ConfigureClient = connections.For("Store", options);
             replicated.Store.Connection.CurrentPassword = password;
             replicated.Store.Connection.Declared = options.Durability;
             replicated.Store.Connection.Provider = options.Provider;

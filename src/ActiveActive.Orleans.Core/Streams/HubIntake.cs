@@ -16,15 +16,11 @@ internal sealed class HubIntake(
     : IQueueAdapterReceiver
 {
     private const int MostRead = 500;
-    private const int StreamsAtOnce = 32;
 
-    private readonly IGrainFactory _grains = services.GetRequiredService<IGrainFactory>();
-    private readonly StreamReports _reports = services.GetRequiredService<StreamReports>();
     private readonly TimeProvider _time = services.GetRequiredService<TimeProvider>();
-    private readonly Dictionary<StreamId, List<Publication>> _unsent = [];
+    private readonly UnsentEvents _unsent = new(provider, queue, services);
     private IList<IBatchContainer> _read = [];
     private HubRange? _range;
-    private long? _stuckSince;
 
     /// <inheritdoc/>
     public Task Initialize(TimeSpan timeout) => receiver.Initialize(timeout);
@@ -43,7 +39,7 @@ internal sealed class HubIntake(
             if (_read[0].SequenceToken.SequenceNumber is var first && first != _range?.Last + 1)
                 _range = new(await NamePartitionAsync(cancellationToken), first, first - 1);
             foreach (var position in _read) Add(position);
-            if (_unsent.Count == 0) Checkpoint();
+            if (_unsent.IsEmpty) Checkpoint();
         }
 
         if (_read.Count == 0 && _range is not null) cache.TryPurgeFromCache(out _);
@@ -62,56 +58,23 @@ internal sealed class HubIntake(
 
     private void Add(IBatchContainer position)
     {
-        var stream = new QualifiedStreamId(provider.Name, position.StreamId);
         _range = _range! with { Last = position.SequenceToken.SequenceNumber };
-        try
-        {
-            _ = StreamKey.Of(stream);
-            using var cursor = cache.TryGetCacheCursor(position.StreamId, position.SequenceToken).Cursor!;
-            cursor.MoveNextWithResult();
-            var batch = cursor.GetCurrent(out _)!;
-            var context = batch.ImportRequestContext() ? RequestContext.Entries : null;
-            var body = provider.Encode(batch.GetEvents<object>().Select(item => item.Item1), context);
-            if (!_unsent.TryGetValue(position.StreamId, out var events)) _unsent[position.StreamId] = events = [];
-            events.Add(new(body, _range));
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            _reports.OnSkipped(stream, 1, $"{position.SequenceToken} of queue {queue} cannot be read: {error.Message}");
-        }
-        finally
-        {
-            HiddenContext.Clear();
-        }
+        _unsent.TryAdd(position, FromCache, _range);
+    }
+
+    private IBatchContainer FromCache(IBatchContainer position)
+    {
+        using var cursor = cache.TryGetCacheCursor(position.StreamId, position.SequenceToken).Cursor!;
+        cursor.MoveNextWithResult();
+        return cursor.GetCurrent(out _)!;
     }
 
     private async Task<bool> TrySendAsync()
     {
-        if (_unsent.Count == 0) return true;
-        foreach (var streams in _unsent.ToArray().Chunk(StreamsAtOnce)) await Task.WhenAll(streams.Select(s => SendAsync(s.Key, s.Value)));
-        if (_unsent.Count == 0) Checkpoint();
-        return _unsent.Count == 0;
-    }
-
-    private async Task SendAsync(StreamId id, List<Publication> events)
-    {
-        var stream = new QualifiedStreamId(provider.Name, id);
-        try
-        {
-            while (Publication.OneCallOf(events) is [_, ..] call)
-            {
-                await SharedStreamGrain.Of(_grains, stream).PublishAsync(call);
-                events.RemoveRange(0, call.Length);
-            }
-
-            _unsent.Remove(id);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            if (_time.GetElapsedTime(_stuckSince ??= _time.GetTimestamp()) < StreamReports.Patience) return;
-            _stuckSince = null;
-            _reports.OnStuck(stream, $"queue {queue}", error);
-        }
+        if (_unsent.IsEmpty) return true;
+        if (!await _unsent.TrySendAsync()) return false;
+        Checkpoint();
+        return true;
     }
 
     private void Checkpoint()
@@ -119,6 +82,6 @@ internal sealed class HubIntake(
         // In this order, because a purge checkpoints too, at an older event.
         cache.TryPurgeFromCache(out _);
         cache.UpdateDeliveryProgress(_read[^1].SequenceToken, _time.GetUtcNow().UtcDateTime);
-        (_read, _stuckSince) = ([], null);
+        _read = [];
     }
 }

@@ -16,12 +16,12 @@ internal sealed class SharedProvider
     private readonly Func<MemoryMessageData, IBatchContainer> _batches;
     private readonly IStreamFilter? _filter;
 
-    public SharedProvider(string name, bool hasHub, Type serializer, IServiceProvider services)
+    public SharedProvider(string name, QueueKind kind, Type serializer, IServiceProvider services)
     {
-        (Name, HasHub, _services, _filter) = (name, hasHub, services, services.GetKeyedService<IStreamFilter>(name));
+        (Name, Kind, _services, _filter) = (name, kind, services, services.GetKeyedService<IStreamFilter>(name));
         _serializer = (IMemoryMessageBodySerializer)ActivatorUtilities.GetServiceOrCreateInstance(services, serializer);
         _batches = OrleansStreams.BatchesOf(serializer, _serializer);
-        NameHubAsync = hasHub ? services.GetRequiredService<IHubStreams>().NamerOf(name, services) : null;
+        NameHubAsync = HasHub ? services.GetRequiredService<IHubStreams>().NamerOf(name, services) : null;
         Delivery = services.GetOptionsByName<StreamPullingAgentOptions>(name);
         PubSub = services.GetOptionsByName<StreamPubSubOptions>(name).PubSubType;
         Retention = services.GetOptionsByName<StreamCacheEvictionOptions>(name).DataMinTimeInCache;
@@ -29,8 +29,10 @@ internal sealed class SharedProvider
 
     public string Name { get; }
 
+    public QueueKind Kind { get; }
+
     /// <summary>Whether its events pass through Event Hubs first.</summary>
-    public bool HasHub { get; }
+    public bool HasHub => Kind is QueueKind.Hub or QueueKind.AdaptedHub;
 
     /// <summary>Asks its hub for a name that no other has; null if it has no hub.</summary>
     public Func<CancellationToken, Task<string>>? NameHubAsync { get; }
@@ -69,9 +71,22 @@ internal sealed class SharedProvider
         }
     }
 
+    /// <summary>The same for what was read from a queue. It leaves the batch's request context in place.</summary>
+    public byte[] Encode(IBatchContainer batch)
+    {
+        var context = batch.ImportRequestContext() ? RequestContext.Entries : null;
+        return Encode(QueuedBatch.EventsOf(batch), context);
+    }
+
     /// <summary>A new object for each subscriber, since they may change what they get.</summary>
-    public IBatchContainer Decode(StreamId stream, long position, StreamEntry entry) =>
-        _batches(new() { StreamId = stream, SequenceNumber = position, Payload = entry.Body.ToArray() });
+    public IBatchContainer Decode(StreamId stream, long position, StreamEntry entry)
+    {
+        var batch = _batches(new() { StreamId = stream, SequenceNumber = position, Payload = entry.Body.ToArray() });
+        // Also for memory streams, to which the application may have changed while such a batch was waiting.
+        return entry.Body.Span.IndexOf(QueuedBatch.Mark) >= 0 && batch.GetEvents<QueuedBatch>().FirstOrDefault() is { } queued
+            ? queued.Item1 with { Position = position }
+            : batch;
+    }
 
     /// <summary>As in Orleans, a filter that throws lets the batch pass.</summary>
     public bool Passes(IBatchContainer batch, Subscriber subscriber)

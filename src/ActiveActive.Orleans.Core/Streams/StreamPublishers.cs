@@ -15,7 +15,10 @@ internal sealed class StreamPublishers(
     private readonly Dictionary<(GrainId?, QualifiedStreamId), Queue<Waiting>> _lines = [];
     private GrainReference? _model;
 
-    public Task PublishAsync(QualifiedStreamId stream, Publication publication)
+    /// <param name="stream">The stream.</param>
+    /// <param name="publication">The events.</param>
+    /// <param name="after">What they wait for first. The same for all events of a stream.</param>
+    public Task PublishAsync(QualifiedStreamId stream, Publication publication, Task? after = null)
     {
         var key = (contexts.GrainContext?.GrainId, stream);
         var (waiting, grain) = (new Waiting(publication, bounds.Time.GetTimestamp()), GrainOf(stream));
@@ -32,7 +35,7 @@ internal sealed class StreamPublishers(
             _lines[key] = new([waiting]);
         }
 
-        _ = SendAsync(key, grain);
+        _ = SendAsync(key, grain, after);
         return waiting.Task;
     }
 
@@ -43,12 +46,13 @@ internal sealed class StreamPublishers(
         return (ISharedStreamGrain)grains.GetGrain(GrainId.Create(model.GrainId.Type, StreamKey.Of(stream)), model.InterfaceType);
     }
 
-    private async Task SendAsync((GrainId?, QualifiedStreamId) key, ISharedStreamGrain stream)
+    private async Task SendAsync((GrainId?, QualifiedStreamId) key, ISharedStreamGrain stream, Task? after)
     {
         CallEffects.Current = null; // each event is a step of its own call
         // A handover waits for them, or the grain's next activation could overtake them.
         var publisher = activations.Running;
         publisher?.Running += 1;
+        if (after is not null) await after;
         while (Take(key) is [_, ..] batch)
         {
             try

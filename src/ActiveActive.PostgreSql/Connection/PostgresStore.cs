@@ -230,8 +230,10 @@ internal sealed partial class PostgresStore(ScriptedStoreOptions options, string
     private NpgsqlDataSourceBuilder Builder()
     {
         var builder = new NpgsqlDataSourceBuilder(_address.ConnectionString);
-        return (options.CurrentPassword ?? (options.Password is { } given ? () => given : null)) is { } password
-            ? builder.UsePasswordProvider(_ => password(), (_, _) => new(password())) : builder;
+        if ((options.CurrentPassword ?? (options.Password is { } given ? () => given : null)) is { } password)
+            builder.UsePasswordProvider(_ => password(), (_, _) => new(password()));
+        options.ConfigureClient?.Invoke(builder);
+        return builder;
     }
 
     private StoreException Refused(string reason)

@@ -90,6 +90,7 @@ internal sealed class RedisHubProvider : IHubProvider
             throw new OrleansConfigurationException($"the connection string of the hub {options.Hub} cannot be used: {error.Message}.");
         }
 
+        options.ConfigureRedis?.Invoke(configuration);
         configuration.AbortOnConnectFail = true;
         configuration.ConnectRetry = 1;
         configuration.AllowAdmin = true; // INFO, to find the writable server

@@ -76,6 +76,7 @@ internal sealed partial class ServerLookout
             throw new StoreException(CallOutcome.NotApplied, $"the store's connection string cannot be used: {error.Message}.");
         }
 
+        options.ConfigureClient?.Invoke(configuration);
         configuration.AbortOnConnectFail = true;
         configuration.AllowAdmin = true; // CONFIG GET
         configuration.AsyncTimeout = configuration.SyncTimeout = (int)options.CallTimeout.TotalMilliseconds;

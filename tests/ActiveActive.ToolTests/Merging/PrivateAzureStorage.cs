@@ -44,7 +44,7 @@ public sealed partial class PrivateAzureStorage : IAsyncLifetime
     {
         if (_emulator is null) Assert.Skip($"the emulator of Azure Storage is not installed: npm ci --prefix {Folder}");
         return $"DefaultEndpointsProtocol=http;AccountName={Account};AccountKey={Key};BlobEndpoint={_services["Blob"]}/{Account};"
-            + $"TableEndpoint={_services["Table"]}/{Account}";
+            + $"TableEndpoint={_services["Table"]}/{Account};QueueEndpoint={_services["Queue"]}/{Account}";
     }
 
     [GeneratedRegex(@"Azurite (\w+) service is successfully listening at (\S+)")]

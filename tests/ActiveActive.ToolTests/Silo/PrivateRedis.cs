@@ -40,7 +40,7 @@ public sealed class PrivateRedis : IAsyncLifetime
     public async Task<T> WhileFrozenAsync<T>(Func<Task<T>> act)
     {
         var pid = _server!.Id;
-        Posix.Signal(pid, PosixSignal.Stop);
+        IProcessControl.Current.Send(pid, PosixSignal.Stop);
         try
         {
             await Until.TrueAsync("the store to be frozen", () => Until.IsStopped(pid));
@@ -48,7 +48,7 @@ public sealed class PrivateRedis : IAsyncLifetime
         }
         finally
         {
-            Posix.Signal(pid, PosixSignal.Continue);
+            IProcessControl.Current.Send(pid, PosixSignal.Continue);
         }
     }
 

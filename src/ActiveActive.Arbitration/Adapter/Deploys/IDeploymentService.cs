@@ -40,10 +40,11 @@ internal sealed class DeploymentService(GrainId id, Silo silo, ILoggerFactory lo
 
     public Task<int> CountCallsAsync(SiloAddress stopping, bool forgets) => Task.Run(async () =>
     {
-        foreach (var cache in forgets ? SiloInternals.AddressCaches(services).Cast<IGrainDirectoryCache>() : [])
+        if (!OptionalHooks.Of(services).Has(typeof(StopInternals))) return 0;
+        foreach (var cache in forgets ? StopInternals.AddressCaches(services).Cast<IGrainDirectoryCache>() : [])
             foreach (var (address, _) in cache.KeyValues)
                 if (stopping.Equals(address.SiloAddress)) cache.Remove(address);
         var time = services.GetRequiredService<TimeProvider>();
-        return (int)await CallerDrain.AnswerAsync(() => SiloInternals.OpenCallsOf(services), stopping.Equals, time);
+        return (int)await CallerDrain.AnswerAsync(() => StopInternals.OpenCallsOf(services), stopping.Equals, time);
     });
 }

@@ -13,7 +13,7 @@ internal static class CellContent
     public static string KindOf(StoredCell cell) => GrainTypeIn(cell.Name) switch
     {
         "" when cell.Name.StartsWith("aa.reminders", StringComparison.Ordinal) => StrongKinds.Reminders,
-        "aa.stream" or "aa.streams" => StrongKinds.Streams,
+        "aa.stream" or "aa.streams" or "aa.queue-turn" => StrongKinds.Streams,
         "aa.outbox" or "aa.outbox-group" => StrongKinds.Outboxes,
         "aa.transactions" => StrongKinds.Transactions,
         _ when cell.State.Span is [LogHead.Format or LogPage.Format, ..] || cell.Name.EndsWith("#snapshot", StringComparison.Ordinal) =>

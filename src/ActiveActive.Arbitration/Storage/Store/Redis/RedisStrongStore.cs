@@ -26,7 +26,7 @@ public sealed class RedisStrongStore : IStrongStore, ICellStore, IAsyncDisposabl
         {
             ConnectionString = options.ConnectionString, Password = options.Password, CurrentPassword = options.CurrentPassword,
             CallTimeout = options.CallTimeout, Needed = options.Needed, Declared = options.Declared, Standings = options.Standings,
-            Claim = options.Claim,
+            Claim = options.Claim, ConfigureClient = options.ConfigureClient,
         };
         var admission = new StrongStoreAdmission(arbiter, site, groups, mint) { Claim = options.Claim };
         Inner = new(new RedisStrongProvider(options.ScriptsSpanGroups), connection, serviceId, admission, logger);
@@ -97,6 +97,9 @@ public sealed class RedisStrongStoreOptions
 
     /// <summary>Replaces <see cref="Password"/>; called for each new connection.</summary>
     internal Func<string>? CurrentPassword { get; set; }
+
+    /// <inheritdoc cref="ScriptedStoreOptions.ConfigureClient"/>
+    internal Action<object>? ConfigureClient { get; set; }
 
     /// <summary>Longest wait for an answer. Default 2 s.</summary>
     public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(2);
