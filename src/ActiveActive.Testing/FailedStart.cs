@@ -18,7 +18,7 @@ internal sealed class FailedStart(Orleans.Runtime.Silo silo) : IHostedService, I
     /// </remarks>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        if (!SiloInternals.PretendStarted(silo)) return;
+        if (!TestInternals.PretendStarted(silo)) return;
         // A failure here would hide why the start failed.
         await silo.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -1,9 +1,5 @@
-using System.Diagnostics.Metrics;
 using ActiveActive.Arbitration;
-using ActiveActive.Operations;
-using ActiveActive.Replication;
 using ActiveActive.Silo;
-using ActiveActive.Silo.Import;
 using ActiveActive.Silo.InMemory;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
@@ -11,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using OpenTelemetry.Metrics;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Runtime;
@@ -98,21 +93,14 @@ public sealed class TestSite
     /// <summary>Completes once its store has all it may be missing from the other site; until then it serves no grain alone.</summary>
     internal async Task WhenCompleteAsync(SiteId other, CancellationToken cancellationToken)
     {
-        var store = Services.GetService<ReplicationRuntime>()?.Store;
-        for (var partition = 0; partition < store?.Keys.Count; partition++)
-            while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
-                await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
-        while (Array.Exists(_silos, silo => silo?.Services.GetRequiredService<PeerInventories>() is { AreKnown: false }
-            || silo?.Services.GetRequiredService<PeerImports>() is { AreKnown: false }))
-            await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
+        await InMemorySilo.WhenCompleteAsync(Services, other, cancellationToken).ConfigureAwait(false);
+        foreach (var silo in RunningSilos) await InMemorySilo.WhenInformedAsync(silo, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Completes once its silos have seen all that run. Features such as the outbox wait for that.</summary>
     internal async Task WhenAcquaintedAsync(CancellationToken cancellationToken)
     {
-        foreach (var engine in _silos.OfType<WebApplication>().Select(s => s.Services.GetRequiredService<IOwnership>()))
-            while (!engine.Format.IsKnown)
-                await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TestSites.Pause, cancellationToken)).ConfigureAwait(false);
+        foreach (var silo in RunningSilos) await InMemorySilo.WhenAcquaintedAsync(silo, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>See <see cref="StrongStateOptions.StartGrace"/>. Without it, a site that starts slowly would lose its groups.</summary>
@@ -175,42 +163,13 @@ public sealed class TestSite
     private IConfigurationBuilder Configure(IConfigurationBuilder configuration, int silo)
     {
         var given = new ConfigurationBuilder().AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings).Build();
-        var defaults = new Dictionary<string, string?>(LongTimeouts(given))
-        {
-            ["Silo:Name"] = _names[silo], ["Silo:OperationsUrl"] = "http://127.0.0.1:0",
-            // The default sets 18 MB aside in each silo.
-            ["Silo:RememberedPlaces"] = "10000",
-        };
-
-        // The silo would warn that such a default is overridden.
-        return configuration.AddInMemoryCollection(defaults.Where(one => string.IsNullOrWhiteSpace(given[$"ActiveActive:{one.Key}"])))
+        return configuration.AddInMemoryCollection(InMemorySilo.DefaultsFor(given, _names[silo], _options.LikeProduction))
             .AddInMemoryCollection(_options.Settings).AddInMemoryCollection(Settings);
-    }
-
-    /// <summary>A silo that is merely slow on a busy machine must not count as dead. The others must stay below that of a call.</summary>
-    private Dictionary<string, string?> LongTimeouts(IConfiguration given)
-    {
-        const string OfCalls = "Silo:ResponseTimeout";
-        if (_options.LikeProduction) return [];
-
-        var written = given[$"ActiveActive:{OfCalls}"] is { Length: > 0 } prefixed ? prefixed : given[OfCalls] ?? "00:01:00";
-
-        // The silo reports what is wrong with it.
-        var call = Duration.TryParse(written, out var duration) ? duration : new Silo.SiloOptions().ResponseTimeout;
-        var third = $"{TimeSpan.FromSeconds(Math.Clamp(call.TotalSeconds / 3, 0.2, 20))}";
-        return new() { [OfCalls] = $"{call}", ["Membership:ProbeTimeout"] = third, ["Store:CommandTimeout"] = third };
     }
 
     private int Require(int silo) => silo >= 0 && silo < _count
         ? silo
         : throw new ArgumentOutOfRangeException(nameof(silo), silo, $"site {Id} has the silos 0 to {_count - 1}.");
-
-    /// <summary>Otherwise each silo of the process would record what all others measure.</summary>
-    private static void KeepOwnMetrics(IServiceProvider services, MeterProviderBuilder meters)
-    {
-        var own = services.GetRequiredService<IMeterFactory>();
-        meters.AddView(instrument => instrument.Meter.Scope is { } scope && scope != own ? MetricStreamConfiguration.Drop : null);
-    }
 
     private async Task<WebApplication> StartAsync(int silo, CancellationToken cancellationToken)
     {
@@ -220,15 +179,14 @@ public sealed class TestSite
         Configure(builder.Configuration, silo);
         builder.Logging.ClearProviders();
         if (_options.Log is { } log) builder.Logging.AddProvider(log);
-        builder.AddSilo(SiloSettings.Read(builder.Configuration, _memory), Clock);
+        var host = SiloHostBuilder.Of(builder);
+        InMemorySilo.AddTo(host, SiloSettings.Read(builder.Configuration, _memory), Clock, StartGrace);
         // Orleans takes a silo's start from the real clock, but judges its age by this one: a new silo would seem long dead.
         builder.Services.Configure<ClusterMembershipOptions>(membership =>
         {
             membership.SiloGenerationRetirementAge = null;
             membership.EvictWhenMaxJoinAttemptTimeExceeded = false;
         });
-        builder.Services.ConfigureOpenTelemetryMeterProvider(KeepOwnMetrics);
-        builder.Services.Configure<StrongStateOptions>(strong => strong.StartGrace = StartGrace);
         WebApplication? app = null;
         builder.Services.Replace(ServiceDescriptor.Singleton<IFatalErrorHandler>(provider => new FatalErrors(
             // A stopping silo also sees itself as dead, and may have been replaced by now.
@@ -236,7 +194,7 @@ public sealed class TestSite
                 ? EndSiloAsync(silo, isInOrder: false, CancellationToken.None)
                 : Task.CompletedTask,
             provider.GetRequiredService<ILogger<FatalErrors>>())));
-        builder.Extend(_configure);
+        host.Extend(_configure);
         builder.Services.AddHostedService<FailedStart>();
         app = builder.Build();
         try

@@ -5,6 +5,8 @@ internal sealed class PlainSilo(IHost host) : IAsyncDisposable
 {
     public IClusterClient Grains => host.Services.GetRequiredService<IClusterClient>();
 
+    public IServiceProvider Services => host.Services;
+
     public static async Task<PlainSilo> StartAsync(Action<ISiloBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -148,7 +148,7 @@ public sealed class LeavingGuestTests
         var (script, stale) = (sites.Get<IGrainFactory>(sites.Holder).Script<Declared>("x"), sites.AddressOf(sites.Guest));
         var stop = sites.Sites.A.StopSiloAsync(sites.Guest, TestContext.Current.CancellationToken);
         await asked.WaitAsync();
-        foreach (var cache in SiloInternals.AddressCaches(sites.Sites.A.Services)
+        foreach (var cache in StopInternals.AddressCaches(sites.Sites.A.Services)
             .Cast<Orleans.Runtime.GrainDirectory.IGrainDirectoryCache>())
             cache.AddOrUpdate(new() { GrainId = script.Grain.GetGrainId(), SiloAddress = stale }, 0);
 
