@@ -21,6 +21,19 @@ internal static class Tool
         if (OperatingSystem.IsWindows() || Find(program) is null) Assert.Skip($"there is no {program} here: apt-get install {package}.");
     }
 
+    /// <summary>Writes a shell script that can be run. Skips the test on Windows.</summary>
+    public static void WriteScript(string file, string script)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Assert.Skip("it runs a shell script.");
+            return;
+        }
+
+        File.WriteAllText(file, $"#!/bin/sh\n{script}\n");
+        File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    }
+
     /// <summary>The path of a program on <c>PATH</c>, or null.</summary>
     public static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
         .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);

@@ -270,6 +270,16 @@ def check_folders(package: Path) -> None:
     assert len(programs) == len({os.path.dirname(file) for file in programs}), f"programs share a folder in {package.name}: {programs}"
 
 
+def check_systems(package: Path) -> None:
+    """An assembly that was compiled ahead for Linux has its own machine number, and other systems refuse to load it."""
+    linux_x64 = 0x8664 ^ 0x7B79
+    with zipfile.ZipFile(package) as archive:
+        heads = {name: archive.open(name).read(512) for name in archive.namelist() if name.endswith(".dll")}
+    machines = {name: head[int.from_bytes(head[60:64], "little") + 4:][:2] for name, head in heads.items()}
+    bound = [name for name, machine in machines.items() if int.from_bytes(machine, "little") == linux_x64]
+    assert not bound, f"{package.name} has assemblies that load on Linux only: {bound}"
+
+
 def with_tool(reader: Reader, feed: Path) -> None:
     """The shop with nothing but the tool: both kinds of state are written in one site and read in the other."""
     install(reader, feed)
@@ -291,6 +301,7 @@ def with_tool(reader: Reader, feed: Path) -> None:
     until("every process to end with the tool", lambda: not world_of(reader.folder))
     for package in feed.glob("*.nupkg"):
         check_folders(package)
+        check_systems(package)
     say("  site b had what site a was told, and nothing was left after Ctrl-C")
 
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.LocalWorld.Ports;
 using ActiveActive.Planning;
 using ActiveActive.World;
 
@@ -10,12 +11,17 @@ namespace ActiveActive.LocalWorld.Arbiters;
 /// <summary>The three members of a world's arbiter and their peer addresses.</summary>
 /// <remarks>
 /// <para>Consensus identifies members by these addresses, and its data outlives a run. If they were chosen at each start, a member could
-/// come back under an address that another had voted under. So they are chosen once and stored with the data: a port, and loopback
-/// addresses specific to this world, which no other program has reason to listen on.</para>
+/// come back under an address that another had voted under. So they are chosen once and stored with the data. Their ports are drawn
+/// outside the blocks of worlds, because a world may get another block at its next start.</para>
 /// <para>Client addresses are different: free ones are chosen at each start.</para>
 /// </remarks>
 internal sealed class ArbiterMembers
 {
+    private const int LowestPort = 12000;
+
+    /// <summary>Ports of one arbiter. Two worlds that draw from the same grid overlap less often.</summary>
+    private const int Grid = 4;
+
     private ArbiterMembers(string folder, IReadOnlyList<Member> all)
     {
         Folder = folder;
@@ -37,9 +43,8 @@ internal sealed class ArbiterMembers
         var folder = Directory.CreateDirectory(Path.Combine(plan.Folder.Path, "arbiter", kind)).FullName;
         var file = Path.Combine(folder, "members.json");
         string[] sites = [.. plan.Sites.Select(s => s.Site)];
-        // Taken even if not needed, so all other addresses stay the same at each start.
-        var port = plan.Ports.Take();
-        var endpoints = File.Exists(file) ? Read(file) : Draw(file, [.. LocalSites.Arbiters(sites)], port);
+        SkipPort(plan);
+        var endpoints = File.Exists(file) ? Read(file) : Draw(file, [.. LocalSites.Arbiters(sites)]);
         string[] names = [.. sites.Append(LocalSites.Witness).Where(endpoints.ContainsKey)];
         if (names.Length != LocalSites.Arbiters(sites).Count())
             throw Unusable(file, $"it does not name the members {string.Join(", ", LocalSites.Arbiters(sites))}.");
@@ -54,19 +59,24 @@ internal sealed class ArbiterMembers
     {
         if (plan.FarSite is not { } site) return [];
         var folder = Directory.CreateDirectory(Path.Combine(plan.Folder.Path, "arbiter", $"far-{kind}")).FullName;
-        var (file, port) = (Path.Combine(folder, "members.json"), plan.Ports.Take());
-        var peer = (File.Exists(file) ? Read(file) : Draw(file, [site], port)).GetValueOrDefault(site)
+        var file = Path.Combine(folder, "members.json");
+        SkipPort(plan);
+        var peer = (File.Exists(file) ? Read(file) : Draw(file, [site])).GetValueOrDefault(site)
             ?? throw Unusable(file, $"it does not name the member {site}.");
         plan.FarArbiter = plan.TakeUrl();
         return [new Member(site, site, peer, plan.FarArbiter, Path.Combine(folder, site)) { Process = WorldProcess.FarArbiter }];
     }
 
-    private static Dictionary<string, IPEndPoint> Draw(string file, string[] names, int port)
+    /// <summary>The ports that follow in the block have been printed in guides, and users' scripts have them.</summary>
+    private static void SkipPort(WorldPlan plan) => plan.Ports.Take();
+
+    private static Dictionary<string, IPEndPoint> Draw(string file, string[] names)
     {
-        // 127.64.0.0 to 127.127.255.0: people and resolvers use the lower addresses.
-        var network = new byte[] { 127, (byte)(64 + RandomNumberGenerator.GetInt32(64)), (byte)RandomNumberGenerator.GetInt32(256), 0 };
-        var endpoints = names.Index().ToDictionary(
-            n => n.Item, n => new IPEndPoint(new IPAddress([.. network[..3], (byte)(n.Index + 1)]), port));
+        var firsts = Enumerable.Range(0, (PortBlock.Lowest - LowestPort) / Grid).Select(step => LowestPort + step * Grid).ToArray();
+        RandomNumberGenerator.Shuffle(firsts.AsSpan());
+        var first = Array.Find(firsts, port => Enumerable.Range(port, names.Length).All(PortBlock.IsFree));
+        if (first == 0) throw new WorldException($"the arbiter needs {names.Length} free ports from {LowestPort} to {PortBlock.Lowest}.");
+        var endpoints = names.Index().ToDictionary(n => n.Item, n => new IPEndPoint(IPAddress.Loopback, first + n.Index));
         var draft = file + ".new";
         File.WriteAllText(draft, JsonSerializer.Serialize(endpoints.ToDictionary(e => e.Key, e => e.Value.ToString())));
         File.Move(draft, file, overwrite: true);
@@ -78,13 +88,19 @@ internal sealed class ArbiterMembers
         try
         {
             var texts = JsonSerializer.Deserialize<Dictionary<string, string>>(File.ReadAllText(file)) ?? [];
-            return texts.ToDictionary(t => t.Key, t => IPEndPoint.Parse(t.Value));
+            return texts.ToDictionary(t => t.Key, t => RequireFree(IPEndPoint.Parse(t.Value), file));
         }
         catch (Exception error) when (error is JsonException or FormatException or IOException or UnauthorizedAccessException)
         {
             throw Unusable(file, error.Message);
         }
     }
+
+    /// <summary>Else a member would fail at every start, and its peers would call whatever listens there.</summary>
+    private static IPEndPoint RequireFree(IPEndPoint peer, string file) =>
+        !peer.Address.Equals(IPAddress.Loopback) || PortBlock.IsFree(peer.Port) ? peer : throw new WorldException(
+            $"the arbiter of this world needs port {peer.Port} ('{file}'), which is in use: stop what listens there, or choose another "
+            + "folder with --data.");
 
     private static WorldException Unusable(string file, string why) => new(
         $"'{file}' lists the arbiter members' addresses, but cannot be used: {why} Restore it, or choose another folder with --data.");

@@ -65,7 +65,8 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
     public static string TemporaryFolder(string purpose)
     {
         var folder = Directory.CreateTempSubdirectory($"activeactive-{purpose}-").FullName;
-        File.SetUnixFileMode(folder, File.GetUnixFileMode(folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(folder, File.GetUnixFileMode(folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         return folder;
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -71,6 +72,7 @@ internal sealed class DeploymentFolder
 
     /// <summary>Writes the files, but for those that the user has edited, and then the secrets. Safe to interrupt and repeat.</summary>
     /// <returns>The edited files whose new version waits beside them, also from earlier runs.</returns>
+    [UnsupportedOSPlatform("windows")]
     public async Task<string[]> WriteAsync(DeploymentPlan deployment, IReadOnlyDictionary<string, string> files, Func<Task> makeSecrets)
     {
         var written = _record?.Files ?? [];
@@ -121,9 +123,11 @@ internal sealed class DeploymentFolder
     private bool HoldsOnlyPreparations() =>
         Directory.EnumerateFileSystemEntries(Root).All(entry => Path.GetFileName(entry) is "settings" or "secrets");
 
+    [UnsupportedOSPlatform("windows")]
     private void WriteRecord(Record record) => Write(RecordFile, JsonSerializer.Serialize(record, Json) + "\n");
 
     /// <summary>Containers read these as other users, whatever the umask is. Only settings are private: they have passwords.</summary>
+    [UnsupportedOSPlatform("windows")]
     private void Write(string file, string text)
     {
         var (path, isPrivate) = (PathOf(file), file.StartsWith("settings/", StringComparison.Ordinal));

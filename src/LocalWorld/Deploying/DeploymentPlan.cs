@@ -60,6 +60,9 @@ internal sealed partial record DeploymentPlan(
         if (Application.OverridesCluster)
             yield return "the application sets Orleans' ClusterOptions itself, which would override those of each site: remove "
                 + "Configure<ClusterOptions> and UseLocalhostClustering, and set ActiveActive:Silo:ServiceId.";
+        if (Application.IsWorker && FrontProgram is null)
+            yield return "the silo has no web server, and the gateways need one to forward callers to: name your web application with "
+                + "--front-end, or give the silo one with ConfigureWebHostDefaults.";
         if (Application.UsesEventHubs && Choices.Hub != DeploymentChoices.EventHubs)
             yield return "the application has Streams:Hub, which needs Event Hubs: add --hub event-hubs.";
         foreach (var package in Packages().Where(package => !hasPackage(package)))
@@ -113,4 +116,7 @@ internal sealed record ApplicationFacts(string? ServiceId, int Groups, bool Need
 {
     /// <summary>Whether the program that serves its routes has SignalR.</summary>
     public bool HasConnections { get; init; }
+
+    /// <summary>Whether the silo runs on the generic host, with no web server of its own.</summary>
+    public bool IsWorker { get; init; }
 }

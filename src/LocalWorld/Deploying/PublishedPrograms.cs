@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -11,6 +12,7 @@ using ActiveActive.LocalWorld.Services;
 namespace ActiveActive.LocalWorld.Deploying;
 
 /// <summary>The programs of a deployment's images, in a temporary folder until they are known to be fit.</summary>
+[UnsupportedOSPlatform("windows")]
 internal sealed class PublishedPrograms : IDisposable
 {
     private const string Silo = "Silo";

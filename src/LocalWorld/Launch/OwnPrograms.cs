@@ -41,7 +41,7 @@ internal static class OwnPrograms
         // A project's folder also has the files that a build does not copy. Only a published wwwroot has more.
         var isInProject = File.Exists(Path.Combine(startedFrom, Path.GetFileNameWithoutExtension(program) + ".csproj"));
         if (Directory.Exists(Path.Combine(folder, "wwwroot")) || (!isInProject && File.Exists(Path.Combine(folder, "appsettings.json"))))
-            settings["ASPNETCORE_CONTENTROOT"] = folder;
+            settings["ASPNETCORE_CONTENTROOT"] = settings["DOTNET_CONTENTROOT"] = folder; // a worker reads only the second
         var assets = Path.ChangeExtension(program, "staticwebassets.runtime.json");
         if (File.Exists(assets)) settings["ASPNETCORE_STATICWEBASSETS"] = assets;
         return settings;

@@ -28,6 +28,7 @@ internal sealed class PreparedWorld : IDisposable
     public static async Task<PreparedWorld> OpenAsync(
         WorldOptions options, HttpClient http, TimeProvider time, CancellationToken cancellationToken)
     {
+        if (OperatingSystem.IsWindows()) RefuseUnixServers(options);
         var folder = await WorldFolder.OpenAsync(options.Data, options.FolderPatience, time);
         PortBlock? ports = null;
         try
@@ -52,6 +53,17 @@ internal sealed class PreparedWorld : IDisposable
     {
         Plan.Ports.Dispose();
         Plan.Folder.Dispose();
+    }
+
+    /// <exception cref="WorldException">An option asks for an installed server.</exception>
+    internal static void RefuseUnixServers(WorldOptions options)
+    {
+        var option = options.Profile == WorldOptions.Services ? "--profile services"
+            : options.Store.Contains("postgres", StringComparison.Ordinal) ? "--store postgres"
+            : options.Hub == HubKinds.Redis ? "--hub redis"
+            : null;
+        if (option is not null)
+            throw new WorldException($"{option} runs installed servers, which the launcher cannot on Windows: leave it out, or use WSL.");
     }
 
     private static void EnsureCertificates(WorldPlan plan, TimeProvider time)

@@ -3,14 +3,14 @@ using ActiveActive.LocalWorld.Warden;
 namespace ActiveActive.LocalWorld.Launch;
 
 /// <summary>The data folder of a world, held by one launcher at a time.</summary>
-/// <remarks>The lock is <c>flock</c> on <c>world.lock</c>: the kernel drops it when the launcher dies, however it dies.</remarks>
+/// <remarks>The lock is on <c>world.lock</c>: the system drops it when the launcher dies, however it dies.</remarks>
 internal sealed class WorldFolder : IDisposable
 {
     private static readonly TimeSpan ReapWithin = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Linux's EWOULDBLOCK, passed through by .NET: another process holds the lock.</summary>
-    private const int WouldBlock = 11;
+    /// <summary>Another process holds the lock: EWOULDBLOCK on Linux and on macOS, and Windows' sharing violation.</summary>
+    private static readonly int[] HeldByAnother = [11, 35, unchecked((int)0x80070020)];
 
     private readonly FileStream _lock;
 
@@ -52,7 +52,7 @@ internal sealed class WorldFolder : IDisposable
     public string SettingsOf(string silo) => System.IO.Path.Combine(Path, "silos", silo + ".env");
 
     /// <summary>The script that runs a front end in a site.</summary>
-    public string ClientOf(string site) => System.IO.Path.Combine(Path, "client-" + site);
+    public string ClientOf(string site) => System.IO.Path.Combine(Path, $"client-{site}{(OperatingSystem.IsWindows() ? ".cmd" : "")}");
 
     /// <summary>Folder of a site's data; created if missing.</summary>
     public string OfSite(string site) => Directory.CreateDirectory(System.IO.Path.Combine(Path, "sites", site)).FullName;
@@ -121,7 +121,7 @@ internal sealed class WorldFolder : IDisposable
         {
             throw new WorldException($"the data folder '{path}' cannot be used: {error.Message} Choose another with --data.");
         }
-        catch (IOException error) when (error.HResult == WouldBlock)
+        catch (IOException error) when (HeldByAnother.Contains(error.HResult))
         {
             return null;
         }

@@ -58,12 +58,16 @@ internal sealed class PortBlock : IDisposable
     public int? TryTake()
     {
         for (; _next < First + Size && _next <= IPEndPoint.MaxPort; _next++)
-        {
-            using var probe = TryListen(_next);
-            if (probe is not null) return _next++;
-        }
+            if (IsFree(_next)) return _next++;
 
         return null;
+    }
+
+    /// <summary>Whether a server could listen on a loopback port now.</summary>
+    public static bool IsFree(int port)
+    {
+        using var probe = TryListen(port);
+        return probe is not null;
     }
 
     /// <inheritdoc/>

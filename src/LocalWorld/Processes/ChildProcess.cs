@@ -6,16 +6,14 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.LocalWorld.Processes;
 
 /// <summary>
-/// One incarnation of a process. It runs in its own session, so Ctrl-C reaches only the launcher, which decides the shutdown order. Its
-/// output goes to its log.
+/// One incarnation of a process. It is detached from the terminal, so Ctrl-C reaches only the launcher, which decides the shutdown order.
+/// Its output goes to its log.
 /// </summary>
 internal sealed class ChildProcess : IDisposable
 {
     private static readonly string[] OwnSections =
         ["Silo__", "Gateway__", "Membership__", "Store__", "SiteLink__", "Clusters__", "Arbiter__", "World__", "Faults__", "Testing__",
             "ASPNETCORE_"];
-
-    private static readonly string? SessionTool = new[] { "/usr/bin/setsid", "/bin/setsid" }.FirstOrDefault(File.Exists);
 
     /// <summary>
     /// Default environment of a process. A world is many processes on one machine: fast startup matters more than the last tenth of their
@@ -83,24 +81,20 @@ internal sealed class ChildProcess : IDisposable
         }
 
         // A process that has already exited is known by its exit; there is nothing left to identify.
-        child.Identity = ProcessIdentity.Of(process.Id) ?? new ProcessIdentity(process.Id, 0);
+        child.Identity = ProcessIdentity.Of(process.Id) ?? new ProcessIdentity(process.Id, default);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         process.StandardInput.Close();
         return child;
     }
 
-    /// <summary>A start without shell, in a session of its own, with all three streams redirected and our own settings cleared.</summary>
+    /// <summary>A start that is detached from the terminal, with all three streams redirected and our own settings cleared.</summary>
     public static ProcessStartInfo StartInfo(string fileName, IReadOnlyList<string> arguments)
     {
-        IEnumerable<string> command = SessionTool is null ? [fileName, .. arguments] : [SessionTool, fileName, .. arguments];
-        var start = new ProcessStartInfo(command.First(), command.Skip(1))
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = IProcessControl.Current.Detached(fileName, arguments);
+        start.RedirectStandardInput = true;
+        start.RedirectStandardOutput = true;
+        start.RedirectStandardError = true;
 
         // Settings meant for another silo must not leak into ours.
         foreach (DictionaryEntry variable in Environment.GetEnvironmentVariables())

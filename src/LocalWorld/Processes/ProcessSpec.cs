@@ -97,7 +97,7 @@ internal static class DotnetHost
     {
         // {root}/shared/Microsoft.NETCore.App/{version}/
         var root = System.IO.Path.GetFullPath(System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
-        var beside = System.IO.Path.Combine(root, "dotnet");
+        var beside = System.IO.Path.Combine(root, OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet");
         return File.Exists(beside) ? beside : "dotnet";
     }
 }

@@ -105,12 +105,7 @@ internal sealed class HubRole : IWorldRole
         if (File.Exists(file)) return;
         var unfinished = file + ".new";
         File.Delete(unfinished);
-        using (var stream = new FileStream(unfinished, new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        }))
-            stream.Write(System.Text.Encoding.ASCII.GetBytes(
-                Convert.ToBase64String(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32))));
+        PrivateFile.Write(unfinished, Convert.ToBase64String(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32)));
         File.Move(unfinished, file, overwrite: true);
     }
 

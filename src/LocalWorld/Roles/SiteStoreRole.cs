@@ -35,11 +35,7 @@ internal sealed class SiteStoreRole(Func<WorldPlan, SitePlan, ProcessSpec> redis
         var folder = Path.Combine(site.Folder, StoreKinds.PostgresFolder);
         var (cluster, passwords) = (new PostgresCluster(folder) { WalSegmentMegabytes = 16 }, Path.Combine(folder, "pgpass"));
         var password = await cluster.EnsureAsync(User, cancellationToken);
-        var secret = new FileStreamOptions
-        {
-            Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        };
-        await using (var writer = new StreamWriter(passwords, secret)) await writer.WriteLineAsync($"*:*:*:{User}:{password}");
+        PrivateFile.Write(passwords, $"*:*:*:{User}:{password}\n");
         site.StoreConnectionString =
             $"postgres://{User}@127.0.0.1:{port}/postgres?passfile={string.Join('/', passwords.Split('/').Select(Uri.EscapeDataString))}";
         var command = cluster.Command(port);

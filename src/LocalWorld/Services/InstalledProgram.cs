@@ -11,7 +11,7 @@ internal static class InstalledProgram
 
     /// <summary>Full path of a program; null when it is not installed.</summary>
     public static string? Find(string name) =>
-        (Environment.GetEnvironmentVariable("PATH")?.Split(':') ?? []).Concat(Folders)
+        (Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? []).Concat(Folders)
             .Where(f => f.Length > 0).Select(f => Path.Combine(f, name)).FirstOrDefault(File.Exists);
 
     /// <summary>Runs a program to completion.</summary>

@@ -49,9 +49,9 @@ internal sealed class PostgresCluster
 
         Directory.CreateDirectory(_folder);
         RequireAccess();
-        if (_user is not null) Posix.ChangeOwner(_folder, _user.UserId, _user.GroupId);
+        _user?.Take(_folder);
         // After its data was erased, its clients still have the password.
-        if (new FileInfo(passwordFile) is not { Exists: true, Length: > 0 }) await WritePasswordAsync(passwordFile, cancellationToken);
+        if (new FileInfo(passwordFile) is not { Exists: true, Length: > 0 }) WritePassword(passwordFile);
 
         // Created next to its destination, then moved: a start interrupted here leaves no partial cluster.
         var draft = Path.Combine(_folder, "draft");
@@ -75,16 +75,10 @@ internal sealed class PostgresCluster
 
     private IReadOnlyList<string> AsUser(IReadOnlyList<string> command) => _user is null ? command : _user.Run(_setpriv, command);
 
-    private async Task WritePasswordAsync(string file, CancellationToken cancellationToken)
+    private void WritePassword(string file)
     {
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.Create, Access = FileAccess.Write,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite
-        };
-        await using (var writer = new StreamWriter(file, options))
-            await writer.WriteLineAsync(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24)).AsMemory(), cancellationToken);
-        if (_user is not null) Posix.ChangeOwner(file, _user.UserId, _user.GroupId);
+        PrivateFile.Write(file, $"{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24))}\n");
+        _user?.Take(file);
     }
 
     /// <summary>The other user must be able to traverse to the folder.</summary>
@@ -174,13 +168,19 @@ internal sealed record ServiceUser(string Name, uint UserId, uint GroupId)
     /// <exception cref="WorldException">We are root and there is no such user.</exception>
     public static ServiceUser? ForRoot()
     {
-        if (!Posix.IsRoot) return null;
+        if (OperatingSystem.IsWindows() || !Environment.IsPrivilegedProcess) return null;
         var users = File.ReadLines("/etc/passwd").Select(l => l.Split(':')).Where(f => f.Length > 3).ToArray();
         var user = users.FirstOrDefault(f => f[0] == "postgres") ?? users.FirstOrDefault(f => f[0] == "nobody")
             ?? throw new WorldException(
                 "PostgreSQL does not run as root, and this machine has neither a user 'postgres' nor a user 'nobody'.");
         return new ServiceUser(
             user[0], uint.Parse(user[2], CultureInfo.InvariantCulture), uint.Parse(user[3], CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Makes this user the owner of a file or folder.</summary>
+    public void Take(string path)
+    {
+        if (!OperatingSystem.IsWindows()) Posix.ChangeOwner(path, UserId, GroupId);
     }
 
     /// <summary>Wraps a command to run as this user. The wrapper execs it, so the pid stays the same.</summary>

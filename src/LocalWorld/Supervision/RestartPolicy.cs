@@ -13,6 +13,9 @@ internal sealed class RestartPolicy
     /// <summary>Exit code of a process that aborted itself (SIGABRT): an Orleans silo does so when it finds itself declared dead.</summary>
     public const int Aborted = 134;
 
+    /// <summary>The same on Windows, where <see cref="Environment.FailFast(string)"/> ends a process with COR_E_FAILFAST.</summary>
+    public const int FailedFast = unchecked((int)0x80131623);
+
     /// <summary>Exit code of a host whose configuration cannot work.</summary>
     public const int ConfigurationError = 2;
 
@@ -49,8 +52,8 @@ internal sealed class RestartPolicy
             return RestartDecision.GiveUp(
                 $"ended {_ends.Count} times within {Window.TotalMinutes:0} minutes, last with exit code {end.ExitCode}");
 
-        if (end.ExitCode == Aborted && end.WasUp)
-            return RestartDecision.After(TimeSpan.Zero, "declared dead by its cluster (exit code 134)");
+        if (end.ExitCode is Aborted or FailedFast && end.WasUp)
+            return RestartDecision.After(TimeSpan.Zero, $"declared dead by its cluster (exit code {end.ExitCode})");
 
         _row = end.Lifetime >= Stable ? 1 : _row + 1;
         var delay = FirstDelay * Math.Pow(2, Math.Min(_row - 1, 10));

@@ -35,7 +35,7 @@ internal static class ToolHelp
         return $"""
             Usage:
               {ToolSpelling.Tool} COMMAND [options]  '{ToolSpelling.Tool} COMMAND --help' has its options and exit codes.
-              {ToolSpelling.Tool} [options]          Run all sites on this machine until Ctrl-C: the local world (Linux only).
+              {ToolSpelling.Tool} [options]          Run all sites on this machine until Ctrl-C: the local world.
 
             {string.Concat(sections)}Options of the local world:{OptionsOf(local)}
 

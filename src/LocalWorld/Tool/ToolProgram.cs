@@ -6,6 +6,7 @@ using ActiveActive.Client.Terminal;
 using ActiveActive.LocalWorld.Commands;
 using ActiveActive.LocalWorld.Deploying;
 using ActiveActive.LocalWorld.Launch;
+using ActiveActive.LocalWorld.Processes;
 
 namespace ActiveActive.LocalWorld.Tool;
 
@@ -19,8 +20,7 @@ internal static class ToolProgram
 
     /// <summary>The commands of this program itself. A new one also needs a group in <see cref="ToolHelp"/>.</summary>
     /// <param name="terminal">Standard output without a filter.</param>
-    /// <param name="isLinux">Whether processes can be controlled as the local world does.</param>
-    public static RootCommand DefineLocal(TextWriter terminal, bool isLinux)
+    public static RootCommand DefineLocal(TextWriter terminal)
     {
         var root = new RootCommand();
         UpCommand.Configure(root, terminal);
@@ -30,8 +30,7 @@ internal static class ToolProgram
             StoreCommand.Create(), WardenCommand.Create(),
         ];
         foreach (var command in worlds) root.Subcommands.Add(command);
-        if (!isLinux)
-            foreach (var command in worlds.Append(root)) command.SetAction(RefuseWorld);
+        if (OperatingSystem.IsWindows()) root.Subcommands.Add(WindowsProcesses.CreateCommand());
         root.Subcommands.Add(CheckCommand.Create());
         root.Subcommands.Add(IssuerCommand.Create());
         root.Subcommands.Add(DeployCommand.Create());
@@ -41,7 +40,7 @@ internal static class ToolProgram
     /// <summary>Runs one command line on the console.</summary>
     public static async Task<int> RunAsync(string[] args)
     {
-        var local = DefineLocal(Console.Out, OperatingSystem.IsLinux());
+        var local = DefineLocal(Console.Out);
         ToolSpelling.UseOnConsole();
         try
         {
@@ -139,12 +138,6 @@ internal static class ToolProgram
         return Print(
             Console.Error, VisibleWriter.Show($"'{typed}' is not a command{guess}\nRun '{Tool} --help' for usage.\n"), ClientProgram.Usage);
     }
-
-    private static int RefuseWorld(ParseResult parsed) => Print(
-        parsed.InvocationConfiguration.Error,
-        $"{Tool}: the local world runs on Linux only (also under WSL): it relies on Linux process control. "
-        + $"'{Tool} --help' lists the other commands.\n",
-        ClientProgram.Failed);
 
     /// <summary>A build for release appends its revision, which the package's version lacks.</summary>
     private static string Version() =>

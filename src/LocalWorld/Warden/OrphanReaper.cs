@@ -24,7 +24,8 @@ internal static class OrphanReaper
         var began = time.GetTimestamp();
         while (true)
         {
-            var alive = known.Concat(runId.Length > 0 ? RunMarker.Find(runId) : []).Where(p => p.IsAlive).ToHashSet();
+            var marked = runId.Length > 0 ? RunMarker.Find(runId) : [];
+            var alive = known.Concat(marked).Where(p => p.IsAlive).DistinctBy(p => p.Pid).ToHashSet();
             if (alive.Count == 0 || time.GetElapsedTime(began) > within)
             {
                 foreach (var process in killed.Except(alive)) process.RemoveRuntimeFiles();
@@ -32,7 +33,7 @@ internal static class OrphanReaper
             }
 
             foreach (var process in alive)
-                if (process.Signal(PosixSignal.Kill)) killed.Add(process);
+                if (process.Kill(entireProcessTree: true)) killed.Add(process);
             await Task.Delay(Poll, time, CancellationToken.None);
         }
     }

@@ -48,9 +48,7 @@ internal sealed partial class ProcessLedger
         }
     }
 
-    /// <summary>
-    /// Kills the running processes listed in the ledger at <paramref name="path"/>. A ledger from an earlier boot is ignored.
-    /// </summary>
+    /// <summary>Kills the running processes listed in the ledger at <paramref name="path"/>.</summary>
     /// <returns>How many were killed, and how many survived.</returns>
     public static async Task<(int Killed, int Left)> ReapAsync(string path, TimeSpan within, TimeProvider time)
     {
@@ -65,8 +63,7 @@ internal sealed partial class ProcessLedger
             return (0, 0);
         }
 
-        return ledger is null || ledger.Boot != BootId()
-            ? (0, 0) : await OrphanReaper.ReapAsync(ledger.Processes, ledger.RunId, within, time);
+        return ledger is null ? (0, 0) : await OrphanReaper.ReapAsync(ledger.Processes, ledger.RunId, within, time);
     }
 
     private void TrySave()
@@ -84,12 +81,9 @@ internal sealed partial class ProcessLedger
     private void Save()
     {
         var draft = _path + ".new";
-        File.WriteAllText(
-            draft, JsonSerializer.Serialize(new LedgerDocument(BootId(), _runId, [.. _known]), LedgerJson.Default.LedgerDocument));
+        File.WriteAllText(draft, JsonSerializer.Serialize(new LedgerDocument(_runId, [.. _known]), LedgerJson.Default.LedgerDocument));
         File.Move(draft, _path, overwrite: true);
     }
-
-    private static string BootId() => File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
     [LoggerMessage(1, LogLevel.Warning,
         "the ledger {Path} of {Count} processes could not be written; retrying on the next change")]
@@ -97,10 +91,9 @@ internal sealed partial class ProcessLedger
 }
 
 /// <summary>The ledger as written.</summary>
-/// <param name="Boot">Boot of the machine that the start times count from.</param>
 /// <param name="RunId">Value of <see cref="RunMarker"/>.</param>
 /// <param name="Processes">The processes.</param>
-internal sealed record LedgerDocument(string Boot, string RunId, IReadOnlyList<ProcessIdentity> Processes);
+internal sealed record LedgerDocument(string RunId, IReadOnlyList<ProcessIdentity> Processes);
 
 /// <summary>Serializer contract of <see cref="LedgerDocument"/>.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

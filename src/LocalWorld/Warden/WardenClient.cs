@@ -109,7 +109,8 @@ internal sealed class WardenClient : IDisposable
         if (_closed) return;
         try
         {
-            _process!.StandardInput.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{sign} {process.Pid} {process.StartTicks}"));
+            var line = string.Create(CultureInfo.InvariantCulture, $"{sign} {process.Pid} {process.Started.Ticks}");
+            _process!.StandardInput.WriteLine(line);
             _process.StandardInput.Flush();
         }
         catch (IOException)

@@ -42,10 +42,11 @@ internal static class WardenProgram
         if (words is ["run", var id]) runId = id;
         else if (words is [var sign, var pid, var ticks] &&
                  int.TryParse(pid, CultureInfo.InvariantCulture, out var number) &&
-                 ulong.TryParse(ticks, CultureInfo.InvariantCulture, out var start))
+                 long.TryParse(ticks, CultureInfo.InvariantCulture, out var start))
         {
-            if (sign == "+") known.Add(new ProcessIdentity(number, start));
-            else known.Remove(new ProcessIdentity(number, start));
+            var process = new ProcessIdentity(number, new DateTime(start, DateTimeKind.Utc));
+            if (sign == "+") known.Add(process);
+            else known.Remove(process);
         }
     }
 }

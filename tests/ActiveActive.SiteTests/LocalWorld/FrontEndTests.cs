@@ -18,10 +18,12 @@ public sealed class FrontEndTests
         using var world = await PreparedWorld.OpenAsync(options, http, TimeProvider.System, stop);
         var (script, a) = (world.Plan.Folder.ClientOf("b"), world.Plan.Sites[0]);
 
-        var start = new ProcessStartInfo("/bin/sh", [script, "/usr/bin/env"]) { RedirectStandardOutput = true };
-        start.Environment.Clear();
+        ProcessStartInfo start = OperatingSystem.IsWindows() ? new(script, ["set"]) : new("/bin/sh", [script, "/usr/bin/env"]);
+        start.RedirectStandardOutput = true;
+        if (!OperatingSystem.IsWindows()) start.Environment.Clear();
         using var command = Process.Start(start)!;
-        var lines = (await command.StandardOutput.ReadToEndAsync(stop)).Replace("__", ":", StringComparison.Ordinal).Split('\n');
+        var lines = (await command.StandardOutput.ReadToEndAsync(stop)).Replace("__", ":", StringComparison.Ordinal)
+            .Split(Environment.NewLine);
         var builder = Host.CreateApplicationBuilder(lines);
         builder.Services.AddActiveActiveClient(builder.Configuration);
         using var host = builder.Build();

@@ -114,7 +114,8 @@ public sealed class SharedReminderTests(SharedReminderTests.WithService world) :
     {
         var builder = WebApplication.CreateSlimBuilder();
         if (isBefore) builder.UseOrleans(silo => silo.UseInMemoryReminderService());
-        ActiveActive.Silo.SiloSetup.AddSilo(builder, world.Sites.A.ReadSettings(0), TimeProvider.System);
+        var host = ActiveActive.Silo.SiloHostBuilder.Of(builder);
+        ActiveActive.Silo.SiloSetup.AddSilo(host, world.Sites.A.ReadSettings(0), TimeProvider.System);
         if (!isBefore) builder.UseOrleans(silo => silo.UseInMemoryReminderService());
         await using var app = builder.Build();
 

@@ -4,11 +4,12 @@ using ActiveActive.LocalWorld.Launch;
 namespace ActiveActive.Tests.Deploying;
 
 /// <summary>Running <c>deploy</c> again keeps the user's edits and secrets.</summary>
+[System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
 public sealed class DeploymentFolderTests
 {
     private readonly string _path = Path.Combine(TestFolder.Create(), "deploy");
 
-    public DeploymentFolderTests() => Assert.SkipUnless(OperatingSystem.IsLinux(), "deployments are written on Linux.");
+    public DeploymentFolderTests() => Assert.SkipWhen(OperatingSystem.IsWindows(), "deployments are not written there.");
 
     [Fact]
     public async Task Again_WithAnotherChoice_ChangesOurFilesAndKeepsEditedOnes()

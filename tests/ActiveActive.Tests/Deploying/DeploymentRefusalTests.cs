@@ -28,6 +28,7 @@ public sealed class DeploymentRefusalTests
         ["change it back"] = Plain with { Application = Plain.Application with { ServiceId = "other" } },
         ["has 64 groups"] = Plain with { Application = Plain.Application with { Groups = 128 } },
         ["remove Configure<ClusterOptions>"] = Plain with { Application = Plain.Application with { OverridesCluster = true } },
+        ["name your web application with --front-end"] = Plain with { Application = Plain.Application with { IsWorker = true } },
         ["add --hub event-hubs"] = Plain with { Application = Plain.Application with { NeedsHub = true, UsesEventHubs = true } },
         ["redis would start empty"] = Deployments.With(choices => choices with { Store = "redis" }),
         ["would stay where it is"] = Deployments.With(choices => choices with { Hosts = Deployments.Hosts }),

@@ -80,8 +80,7 @@ public sealed class DrillFaultsTests : IDisposable
     private DrillFaults Faults(string script)
     {
         var program = Path.Combine(_folder, "fault.sh");
-        File.WriteAllText(program, $"#!/bin/sh\n{script}\n");
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Tool.WriteScript(program, script);
         return new DrillFaults(new DrillSettings(program, null, []), null!, TimeProvider.System);
     }
 }

@@ -24,8 +24,7 @@ public sealed class OperatorFaultsTests : HttpMessageHandler
     {
         var program = Path.Combine(_folder, "fault.sh");
         File.WriteAllText(Path.Combine(_folder, "told"), "");
-        File.WriteAllText(program, "#!/bin/sh\necho \"$@\" >> \"$(dirname \"$0\")/told\"\n");
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        Tool.WriteScript(program, "echo \"$@\" >> \"$(dirname \"$0\")/told\"");
         _admin = new([new("http://127.0.0.1:1")], "key", LastResort.Limit, this);
         _faults = new(new FaultProgram(program, TimeProvider.System), _admin, "d", new Screen(_said, _said, json: false), _time);
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using ActiveActive.LocalWorld.Arbiters;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Ports;
@@ -18,8 +19,20 @@ public sealed class ArbiterMembersTests
         Assert.Equal(["a", "b", "w"], first.Select(m => m.Name));
         Assert.Equal(["a", "b", ""], first.Select(m => m.Site));
         Assert.Equal(first.Select(m => m.Peer), second.Select(m => m.Peer));
-        Assert.Equal(3, first.Select(m => m.Peer.Address).Distinct().Count());
-        Assert.All(first, m => Assert.True(IPAddress.IsLoopback(m.Peer.Address), $"{m.Peer}"));
+        Assert.Equal(3, first.Select(m => m.Peer.Port).Distinct().Count());
+        Assert.All(first, m => Assert.Equal(IPAddress.Loopback, m.Peer.Address));
+    }
+
+    [Fact]
+    public async Task Members_AnotherProgramHasOneOfTheirPorts_AreRefusedWithThatPort()
+    {
+        var peer = (await PlanAsync())[1].Peer;
+        using var other = new TcpListener(peer);
+        other.Start();
+
+        var refusal = await Assert.ThrowsAsync<WorldException>(PlanAsync);
+
+        Assert.Contains($"needs port {peer.Port}", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

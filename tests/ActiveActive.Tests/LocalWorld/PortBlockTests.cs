@@ -56,7 +56,7 @@ public sealed class PortBlockTests
     public void Candidates_AllSeeds_StayBelowTheEphemeralRangeAndCoverEveryBlockOnce()
     {
         var low = int.Parse(
-            File.ReadAllText("/proc/sys/net/ipv4/ip_local_port_range").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)[0]);
+            OperatingSystem.IsLinux() ? File.ReadAllText("/proc/sys/net/ipv4/ip_local_port_range").Split('\t')[0] : "49152");
         var ports = PortBlock.Candidates("/some/folder").ToArray();
 
         Assert.Equal(ports.Distinct(), ports);

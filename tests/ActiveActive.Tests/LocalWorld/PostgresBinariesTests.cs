@@ -10,6 +10,7 @@ public sealed class PostgresBinariesTests : IDisposable
     [Fact]
     public void Installed_OnThePathAndInDebiansFolders_ThePathComesFirst()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "the launcher runs no PostgreSQL there.");
         var (own, broken) = (Install("own", "postgres (PostgreSQL) 18beta1 (Ubuntu 18~beta1)"), Install("broken", "what?"));
         var (older, newer) = (Install("debian/15/bin", ""), Install("debian/16/bin", ""));
 

@@ -17,12 +17,12 @@ public sealed class ProcessLedgerTests
         // Stops root as well.
         Directory.CreateDirectory($"{path}.new");
 
-        ledger.Add(new ProcessIdentity(11, 1));
-        ledger.Add(new ProcessIdentity(12, 2));
-        ledger.Remove(new ProcessIdentity(11, 1));
+        ledger.Add(new ProcessIdentity(11, default));
+        ledger.Add(new ProcessIdentity(12, default));
+        ledger.Remove(new ProcessIdentity(11, default));
         Assert.Empty(Written(path));
         Directory.Delete($"{path}.new");
-        ledger.Add(new ProcessIdentity(13, 3));
+        ledger.Add(new ProcessIdentity(13, default));
 
         Assert.Equal([12, 13], Written(path).Order());
     }

@@ -18,12 +18,24 @@ public sealed class SupervisedProcessTests : IAsyncDisposable
         _process = new SupervisedProcess(
             new ProcessSpec
             {
-                Name = "store-b", Site = "b", Kind = "test", Role = ProcessRole.Store, FileName = "/bin/sh", Probe = new Exists(Mended),
-                Arguments = ["-c",
-                    "test -e \"$0\" && exec tail -f \"$0\"; echo 'no room: password=hunter2'; echo '   at Main()'; exit 2", Mended],
+                Name = "store-b", Site = "b", Kind = "test", Role = ProcessRole.Store, Probe = new Exists(Mended),
+                FileName = Command[0], Arguments = Command[1..], StopWithin = TimeSpan.Zero,
             },
             new RotatingLog(Path.Combine(_folder, "log"), TimeProvider.System), new Children(), TimeProvider.System, NullLogger.Instance);
         _supervisor = new Supervisor([_process]);
+    }
+
+    private string[] Command
+    {
+        get
+        {
+            const string OfUnix = "test -e \"$0\" && exec tail -f \"$0\"; echo 'no room: password=hunter2'; echo '   at Main()'; exit 2";
+            if (!OperatingSystem.IsWindows()) return ["/bin/sh", "-c", OfUnix, Mended];
+            var batch = Path.Combine(_folder, "store.cmd");
+            File.WriteAllLines(
+                batch, ["@echo off", ":up", "if exist \"%~dp0mended\" goto up", "echo no room: password=hunter2", "exit 2"]);
+            return ["cmd", "/c", batch];
+        }
     }
 
     private string Mended => Path.Combine(_folder, "mended");

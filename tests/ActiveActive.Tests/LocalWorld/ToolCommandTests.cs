@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using ActiveActive.Client.Commands;
 using ActiveActive.LocalWorld.Deploying;
+using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Tool;
 using ActiveActive.Operator;
@@ -24,7 +25,7 @@ public sealed class ToolCommandTests
         Assert.Equal(0, code);
         Assert.DoesNotContain(ToolHelp.Ungrouped, help, StringComparison.Ordinal);
         Assert.Contains("--silos", help, StringComparison.Ordinal);
-        var local = ToolProgram.DefineLocal(TextWriter.Null, isLinux: true);
+        var local = ToolProgram.DefineLocal(TextWriter.Null);
         Command[] others = [.. ClientProgram.Define(Common).Subcommands, .. RunByTool.Define(Common).Subcommands];
         Assert.Empty(local.Subcommands.Select(command => command.Name).Intersect(others.Select(command => command.Name)));
         Assert.Equal(OperatorProgram.Define(Common).Subcommands.Count, RunByTool.Define(Common).Subcommands.Count);
@@ -89,19 +90,16 @@ public sealed class ToolCommandTests
         Assert.Equal(typeof(SiteId).Assembly.GetName().Version!.ToString(3), (await RunAsync("--version")).Output.Trim());
 
     [Theory]
-    [InlineData("", 1)]
-    [InlineData("demo", 1)]
-    [InlineData("chaos --help", 0)]
-    [InlineData("check missing.dll", 1, "no such file")]
-    public async Task Command_NotOnLinux_IsRefusedOnlyIfItNeedsAWorld(string line, int expected, string told = "Linux only")
+    [InlineData("--profile services", "services", "", "")]
+    [InlineData("--store postgres", "embedded", "a=redis,b=postgres", "")]
+    [InlineData("--hub redis", "embedded", "redis", "redis")]
+    public void World_NeedsInstalledServersOnWindows_IsRefusedByItsOption(string option, string profile, string store, string hub)
     {
-        using var error = new StringWriter();
+        var options = new WorldOptions { Profile = profile, Store = store, Hub = hub };
 
-        var code = await ToolProgram.DefineLocal(TextWriter.Null, isLinux: false).Parse(line)
-            .InvokeAsync(new() { Output = TextWriter.Null, Error = error }, TestContext.Current.CancellationToken);
+        var refusal = Assert.Throws<WorldException>(() => PreparedWorld.RefuseUnixServers(options));
 
-        Assert.Equal(expected, code);
-        Assert.Equal(expected != 0, error.ToString().Contains(told, StringComparison.Ordinal));
+        Assert.StartsWith(option, refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -118,7 +116,7 @@ public sealed class ToolCommandTests
         using var waiting = await silent.AcceptSocketAsync(limit.Token);
 
         // Not Ctrl-C's own signal, which a test that runs in the background passes on as ignored. The tool treats both alike.
-        Posix.Signal(tool.Id, PosixSignal.Terminate);
+        IProcessControl.Current.Send(tool.Id, PosixSignal.Terminate);
 
         Assert.Contains("cancelled", await tool.StandardError.ReadToEndAsync(limit.Token), StringComparison.Ordinal);
         await tool.WaitForExitAsync(limit.Token);

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Configuration;
 namespace ActiveActive.Tests.Deployment;
 
 /// <summary>Compose reads what <c>activeactive deploy</c> writes, and the hosts take its settings and secrets. Needs no engine.</summary>
+[System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
 public sealed class WrittenDeploymentTests
 {
     private readonly string _folder = Path.Combine(TestFolder.Create(), "deploy");

@@ -14,7 +14,7 @@ internal static class NetworkLeftovers
     /// The prefix of a network's namespace names. It identifies the owning process, even across pid reuse, and the network.
     /// </summary>
     public static string Prefix(int owner, int number) => string.Create(
-        CultureInfo.InvariantCulture, $"{Mark}{owner}-{ProcessIdentity.Of(owner)?.StartTicks ?? 0}-{number}-");
+        CultureInfo.InvariantCulture, $"{Mark}{owner}-{ProcessIdentity.Of(owner)?.Started.Ticks ?? 0}-{number}-");
 
     /// <summary>Removes what dead processes left behind.</summary>
     public static void Remove() => Remove(IsOrphan);
@@ -41,7 +41,7 @@ internal static class NetworkLeftovers
 
     private static bool IsOrphan(string name) =>
         name.Split('-') is [_, var pid, var start, ..] && int.TryParse(pid, CultureInfo.InvariantCulture, out var owner)
-        && (ProcessIdentity.Of(owner) is not { } alive || alive.StartTicks.ToString(CultureInfo.InvariantCulture) != start);
+        && long.TryParse(start, CultureInfo.InvariantCulture, out var ticks) && !new ProcessIdentity(owner, new DateTime(ticks)).IsAlive;
 
     private static void Kill(int pid)
     {

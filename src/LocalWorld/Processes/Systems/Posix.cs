@@ -1,15 +1,22 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace ActiveActive.LocalWorld.Processes;
 
-/// <summary>The few system calls that .NET does not wrap.</summary>
+/// <summary>The few system calls of Linux and macOS that .NET does not wrap.</summary>
+[UnsupportedOSPlatform("windows")]
 internal static partial class Posix
 {
     /// <summary>True when the signal was delivered; false when there is no such process or it is not ours.</summary>
-    public static bool Signal(int pid, PosixSignal signal) => Kill(pid, (int)signal) == 0;
+    public static bool Signal(int pid, PosixSignal signal) => Kill(pid, NumberOf(signal, OperatingSystem.IsLinux())) == 0;
 
-    /// <summary>True when this process runs as root.</summary>
-    public static bool IsRoot => GetEffectiveUserId() == 0;
+    /// <summary>macOS has BSD's numbers, where Linux's for pause and resume mean the opposite.</summary>
+    internal static int NumberOf(PosixSignal signal, bool isLinux) => signal switch
+    {
+        PosixSignal.Stop when !isLinux => 17,
+        PosixSignal.Continue when !isLinux => 19,
+        _ => (int)signal,
+    };
 
     /// <summary>Gives a file or folder to another user.</summary>
     /// <exception cref="IOException">Refused.</exception>
@@ -22,19 +29,6 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int Kill(int pid, int signal);
 
-    [LibraryImport("libc", EntryPoint = "geteuid")]
-    private static partial uint GetEffectiveUserId();
-
     [LibraryImport("libc", EntryPoint = "chown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Chown(string path, uint user, uint group);
-}
-
-/// <summary>Signals by their Linux numbers.</summary>
-internal enum PosixSignal
-{
-    Interrupt = 2,
-    Kill = 9,
-    Terminate = 15,
-    Continue = 18,
-    Stop = 19,
 }

@@ -1,0 +1,2 @@
+// These tests use signals, /proc and network namespaces.
+[assembly: System.Runtime.Versioning.SupportedOSPlatform("linux")]
