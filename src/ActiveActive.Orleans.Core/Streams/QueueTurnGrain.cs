@@ -1,4 +1,3 @@
-using System.Text;
 using ActiveActive.Arbitration;
 using Orleans.Concurrency;
 using Orleans.Streams;
@@ -32,7 +31,7 @@ internal sealed class QueueTurnGrain : Grain, IQueueTurnGrain
     private readonly TimeProvider _time;
     private readonly long _origin;
     private QueueTurn _turn = null!;
-    private (bool IsDrained, string Holder) _stored;
+    private StoredTurn _stored;
 
     public QueueTurnGrain(IStateHost engine, TimeProvider time)
     {
@@ -49,9 +48,7 @@ internal sealed class QueueTurnGrain : Grain, IQueueTurnGrain
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         var record = await _cells.ReadAsync(Name);
-        _stored = !record.Bytes.IsEmpty && StorageForms.OpaqueIn(record.Bytes).ToArray() is [var drained, .. var holder]
-            ? (drained != 0, Encoding.UTF8.GetString(holder))
-            : (false, "");
+        _stored = StoredTurn.Decode(record.Bytes);
         _turn = new(_stored.Holder, Now);
     }
 
@@ -76,12 +73,12 @@ internal sealed class QueueTurnGrain : Grain, IQueueTurnGrain
     /// <summary>Before a reader hears that it is its turn: the next activation must not give that to another.</summary>
     private async Task StoreAsync(bool isDrained)
     {
-        if (_stored == (isDrained, _turn.Holder)) return;
-        byte[] bytes = [.. StorageForms.OpaqueMark, (byte)(isDrained ? 1 : 0), .. Encoding.UTF8.GetBytes(_turn.Holder)];
+        var turn = new StoredTurn(isDrained, _turn.Holder);
+        if (turn == _stored) return;
         try
         {
-            await _cells.WriteAsync(Name, bytes, StateRecord.AnyETag);
-            _stored = (isDrained, _turn.Holder);
+            await _cells.WriteAsync(Name, turn.Encode(), StateRecord.AnyETag);
+            _stored = turn;
         }
         catch
         {

@@ -2,6 +2,7 @@ using System.Text;
 using ActiveActive.EventHubs.Events;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
+using ActiveActive.Silo.Streams;
 using Confluent.Kafka;
 using Orleans.Runtime;
 using static ActiveActive.Tests.Formats.FormatSamples;
@@ -88,6 +89,14 @@ public sealed class EventFormatTests
         var slot = new OperationSlot(3, OperationMemory.DigestOf(OperationId.Parse("op-1")), 0x0102030405060708, 1_700_000_000_000);
 
         Capture.Holds("operation-slot", 1, slot.Encode(), bytes => OperationSlot.Decode(3, bytes), slot);
+    }
+
+    [Fact]
+    public void TurnAtABrokersQueue()
+    {
+        var turn = new StoredTurn(IsDrained: true, "reader");
+
+        Capture.Holds("queue-turn", 1, turn.Encode(), bytes => StoredTurn.Decode(bytes), turn);
     }
 
     [Fact]
