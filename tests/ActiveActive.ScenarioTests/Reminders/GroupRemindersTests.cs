@@ -30,8 +30,7 @@ public sealed class GroupRemindersTests
         Assert.Null(there.Find(KeyOf(999)));
         Assert.Equal(Later + 1_001, there.Find(KeyOf(1_001))!.DueAt);
         Assert.Equal("0 6 1 * *", there.Find(KeyOf(9_998))!.Cron);
-        var sizes = world.StoreB.Cells(Group).Count(c => c.StartsWith("aa.reminders", StringComparison.Ordinal));
-        Assert.InRange(sizes, 100, 400);
+        Assert.InRange(there.Index.Last + 1, 100, 400);
     }
 
     /// <summary>An upgrade takes less than a day; until then silos of the first release may have to go on with the table.</summary>

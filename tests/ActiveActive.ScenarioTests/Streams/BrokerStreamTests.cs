@@ -85,7 +85,7 @@ public sealed class BrokerStreamTests
     {
         var refusal = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(_ => new(StreamProviderDirection.WriteOnly)));
 
-        Assert.Contains("its events would reach nobody", $"{refusal}", StringComparison.Ordinal);
+        Assert.Contains("Its events would reach nobody", $"{refusal}", StringComparison.Ordinal);
     }
 
     private static void Add(ISiloBuilder silo, Func<string, LogBroker> brokerOf) => silo.AddMemoryGrainStorage("PubSubStore")

@@ -64,12 +64,15 @@ public sealed class VisitConfigurator : ISiloConfigurator, IHostConfigurator, IC
         new InProcessTestClusterBuilder(silos) { Options = { ConfigureFileLogging = false } }
             .ConfigureHost(host => host.Configuration.AddInMemoryCollection(Settings))
             .ConfigureSilo((_, silo) => new VisitConfigurator().Configure(silo))
-            .ConfigureClient(client => client.AddMemoryStreams("news"));
+            .ConfigureClient(Configure);
 
-    public void Configure(ISiloBuilder siloBuilder) =>
-        siloBuilder.AddMemoryGrainStorageAsDefault().AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news");
+    public void Configure(ISiloBuilder siloBuilder) => siloBuilder.ConfigureLogging(logs => logs.ClearProviders())
+        .AddMemoryGrainStorageAsDefault().AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news");
 
     public void Configure(IHostBuilder hostBuilder) => hostBuilder.ConfigureAppConfiguration(app => app.AddInMemoryCollection(Settings));
 
-    public void Configure(IConfiguration configuration, IClientBuilder clientBuilder) => clientBuilder.AddMemoryStreams("news");
+    public void Configure(IConfiguration configuration, IClientBuilder clientBuilder) => Configure(clientBuilder);
+
+    private static void Configure(IClientBuilder client) =>
+        client.AddMemoryStreams("news").Services.AddLogging(logs => logs.ClearProviders());
 }
