@@ -293,6 +293,8 @@ MUTANTS = [
            "engine.Now < _stuckUntil", "!MUTANT && CODE"),
     Mutant("S12-forwards-to-itself-as-it-stops", "Stop_WhileTheDirectoryHasEnded", f"{STRONG}/Adapter/Handover/GracefulStop.cs",
            "StoppingLocator.Install(services);", "if (!MUTANT) CODE"),
+    Mutant("S12-calls-a-successor-that-has-left", "Call_OfASiloWhoseSuccessorHasLeftToo", f"{STRONG}/Adapter/Calls/DirectCalls.cs",
+           "!stop.HasSiteLeft", "MUTANT || CODE"),
     Mutant("S12-stop-waits-for-a-slow-guest", "Departure_OnlyGrainsThatMayStay", f"{STRONG}/Core/Admission/Departure.cs",
            "IsHeldUp && busy == MayStay?.Busy", "!MUTANT && CODE"),
     Mutant("S12-stop-moves-all-groups-together", "Stop_OfASitesLastSilo_WithASlowSave", f"{STRONG}/Adapter/Handover/GroupHandOvers.Stop.cs",

@@ -105,6 +105,8 @@ internal sealed class BrokerIntake(SharedProvider provider, QueueId queue, IQueu
 
         if (_answer == TurnAnswer.Wait) return;
         _answer = TurnAnswer.Wait;
-        await _turn.LeaveAsync(_reader).WaitAsync(timeout, _time);
+        // Unheard, as from the city's last silo, the turn ends with its lease.
+        await _turn.LeaveAsync(_reader).WaitAsync(timeout, _time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }

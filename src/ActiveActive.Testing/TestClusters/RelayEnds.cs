@@ -16,6 +16,8 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
     /// <summary>How the reason begins that a test cluster gives.</summary>
     private const string ByTest = "DeactivateAsync";
 
+    private const string Workers = "StatelessWorkerPlacement";
+
     private readonly ConditionalWeakTable<IGrainContext, object?> _endedByTest = [];
     private readonly ClusterSites _sites;
     private readonly IDisposable? _ofSiteA;
@@ -29,8 +31,10 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
     public bool TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
     {
-        configurator = this;
-        return true;
+        // A stateless worker has no relay, and its context has no lifecycle.
+        var isWorker = properties.Properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy) == Workers;
+        configurator = isWorker ? null : this;
+        return !isWorker;
     }
 
     public void Configure(IGrainContext context)

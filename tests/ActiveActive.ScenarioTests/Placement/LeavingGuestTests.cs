@@ -162,4 +162,29 @@ public sealed class LeavingGuestTests
         Assert.Equal("1 False", answer);
         await stop;
     }
+
+    [Fact]
+    public async Task Call_OfASiloWhoseSuccessorHasLeftToo_ReachesTheOtherSite()
+    {
+        await using var sites = await GuestSites.StartAsync();
+        var (hasLeft, hasCalled) = (new Signal(), new Signal());
+        var script = sites.Get<IGrainFactory>(sites.Holder).Script<Declared>("x");
+        await script.AskAsync(g => g.IncrementAsync());
+        sites.Get<SiloStop>(sites.Holder).On(StopPhase.QueuedCalls, (_, _) =>
+        {
+            hasLeft.SetResult();
+            return hasCalled.WaitAsync();
+        });
+        var stop = sites.Sites.A.StopSiloAsync(sites.Holder, TestContext.Current.CancellationToken);
+        await hasLeft.WaitAsync();
+        await Until.TrueAsync("the successor to serve", () => sites.RuntimeOf(sites.Guest).Find(new(0)) is { IsServedHere: true });
+        await sites.Sites.A.StopSiloAsync(sites.Guest, TestContext.Current.CancellationToken);
+
+        var answer = script.AskAsync(g => g.IncrementAsync());
+        await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        hasCalled.SetResult();
+
+        Assert.Equal("2", await answer);
+        await stop;
+    }
 }

@@ -12,7 +12,7 @@ internal static partial class Manual
     /// <summary>The files below these folders that the repository keeps, by their path from its root.</summary>
     public static IEnumerable<string> Files(string pattern, params string[] folders) => folders
         .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), pattern, SearchOption.AllDirectories))
-        .Select(file => Path.GetRelativePath(Repository.Root, file))
+        .Select(file => Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'))
         .Where(file => !file.Split(Path.DirectorySeparatorChar).Any(part => part is "node_modules" or "bin" or "obj"))
         .Order(StringComparer.Ordinal);
 

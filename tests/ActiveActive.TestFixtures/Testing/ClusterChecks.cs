@@ -18,7 +18,7 @@ internal static class ClusterChecks
             var first = await grain.VisitAsync();
             await deactivate(grain).WaitAsync(LastResort.Limit);
             Assert.Contains(first.Activation, VisitGrain.Deactivated);
-            var second = await grain.VisitAsync();
+            var second = await client.GetGrain<IVisitWorker>(0).VisitAsync($"{key}");
             await Until.TrueAsync("the client to hear both visits", () => heard.Count >= 2);
             Assert.Equal([1, 2], heard);
             Assert.Equal((2, "hello"), (second.Count, second.Greeting));

@@ -49,6 +49,20 @@ public sealed class VisitGrain([PersistentState("page")] IPersistentState<VisitC
     }
 }
 
+[Alias("test.IVisitWorker")]
+public interface IVisitWorker : IGrainWithIntegerKey
+{
+    [Alias("Visit")]
+    Task<Visit> VisitAsync(string key);
+}
+
+/// <summary>A stateless worker of such an application.</summary>
+[GrainType($"test.{nameof(VisitWorker)}"), Orleans.Concurrency.StatelessWorker]
+public sealed class VisitWorker : Grain, IVisitWorker
+{
+    public Task<Visit> VisitAsync(string key) => GrainFactory.GetGrain<IVisitGrain>(key).VisitAsync();
+}
+
 /// <summary>The configurators of such an application's tests: for silo, host and client.</summary>
 public sealed class VisitConfigurator : ISiloConfigurator, IHostConfigurator, IClientBuilderConfigurator
 {

@@ -9,6 +9,7 @@ public sealed class ClientScriptTests
     [Fact]
     public async Task Client_OfTheRootFolder_PassesOnWhatItIsToldAndWhatBecameOfIt()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "it runs a shell script.");
         var (code, output, _) = await RunAsync("shop", "add", "--help");
         Assert.Equal(0, code);
         Assert.Contains("<SKU>", output, StringComparison.OrdinalIgnoreCase);

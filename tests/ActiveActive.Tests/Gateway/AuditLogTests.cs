@@ -55,6 +55,7 @@ public sealed class AuditLogTests
         log.Append(Entry("late"));
 
         Assert.Equal([("late", AuditOutcome.Done), ("a", AuditOutcome.Done)], log.Last(10).Select(e => (e.Target, e.Outcome)));
+        log.Dispose();
         Assert.Equal(3, System.IO.File.ReadAllLines(File).Length);
     }
 

@@ -48,7 +48,7 @@ internal sealed class DirectCalls(
         var group = engine.GroupOf(grain.GrainId);
         if (StrongGroups.IsNotForwarded(grain.GrainId)
             || engine.Locator.Locate(group) is not { Whereabouts: GroupWhereabouts.Elsewhere, Holder: { } owner } location
-            || owner.Site == engine.Site) return null;
+            || (owner.Site == engine.Site ? SiteInsteadOfOwn() : owner.Site) is not { } site) return null;
 
         crossings.Count(caller.GrainContext?.GrainId, grain.GrainId, hasCrossed: true);
         var source = CallSource.Of(grain.GrainId, caller);
@@ -75,7 +75,7 @@ internal sealed class DirectCalls(
 
             try
             {
-                return await link.SendAsync(owner.Site, source, Addressee.Of(grain), request).ConfigureAwait(false);
+                return await link.SendAsync(site, source, Addressee.Of(grain), request).ConfigureAwait(false);
             }
             catch (SiteUnavailableException)
             {
@@ -83,6 +83,16 @@ internal sealed class DirectCalls(
                 return StrongRefusals.ResponseTo(request, new NotOwnerException(group, owner.Site, owner.Silo, location.Epoch.Value));
             }
         }
+    }
+
+    /// <summary>Once this site has left, any other knows where its groups have gone.</summary>
+    /// <returns>Null while a silo of this site may hold it.</returns>
+    private SiteId? SiteInsteadOfOwn()
+    {
+        if (!stop.HasSiteLeft) return null;
+        foreach (var site in engine.Options.Sites)
+            if (site != engine.Site && engine.Sites.IsNeeded(site) && engine.Stores.IsConnected(site)) return site;
+        return null;
     }
 
     /// <summary>

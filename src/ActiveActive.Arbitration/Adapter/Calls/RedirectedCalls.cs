@@ -132,6 +132,9 @@ internal sealed class RedirectedCalls(
 
                 var isHere = redirect.OwnerSite == Engine.Site;
                 if (redirect.IsBeforeCall ? !isHere && stays : !isHere || hasRunTwice) ExceptionDispatchInfo.Throw(redirect);
+                if (isHere && stays && redirect.IsBeforeCall && Stop.HasSiteLeft)
+                    throw new OwnerUnreachableException($"site {Engine.Site} has stopped, and group {redirect.Group} is on its way.")
+                        .Awaiting(reference.GrainId);
                 hasRunTwice |= !redirect.IsBeforeCall;
                 if (Engine.Now >= until)
                     throw new OwnerUnreachableException($"group {redirect.Group} was still changing owners after {limit}.", redirect);

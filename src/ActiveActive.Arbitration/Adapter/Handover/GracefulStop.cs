@@ -31,6 +31,16 @@ internal sealed partial class GracefulStop(
     /// <summary>Whether it sends nothing any more.</summary>
     public bool IsOver => _isOver;
 
+    /// <summary>
+    /// Whether it has left, and so have the other silos of its site. It reads the arbiter no more, and may still take one of them for a
+    /// group's holder.
+    /// </summary>
+    public bool HasSiteLeft => HasLeft && Siblings == 0;
+
+    private ISiloStatusOracle Members => field ??= services.GetRequiredService<ISiloStatusOracle>();
+
+    private int Siblings => Members.GetActiveSilos().Count(silo => !silo.Equals(Members.SiloAddress));
+
     private bool HasFarSite => engine.Options.FarSite is var far && !far.IsNone && engine.Reports.IsFar(far);
 
     private OneWayCalls OneWay => field ??= services.GetRequiredService<OneWayCalls>();
@@ -87,7 +97,9 @@ internal sealed partial class GracefulStop(
     private async Task LeaveGroupsAsync(TimeSpan share, CancellationToken cancellationToken)
     {
         // A deploy stops this silo as soon as its successor is ready. Unknown here, that would have all its grains recalled.
-        if (handOvers.WouldRecallGuests && services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos().Length > 1)
+        // And one that has just left may still be listed, and would be given groups that nobody then serves.
+        var listed = engine.Read(own => own.Machine.OtherSilos(own.Now).Count(silo => silo.Site == engine.Site));
+        if (Siblings is var active && (listed > active || (handOvers.WouldRecallGuests && active > 0)))
             await engine.Locator.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var patience = share < engine.Options.DeactivationTimeout ? share : engine.Options.DeactivationTimeout;
@@ -135,7 +147,7 @@ internal sealed partial class GracefulStop(
     private async Task EndAsync(TimeSpan share, CancellationToken cancellationToken)
     {
         await WaitAsync(() => OneWay.Count + engine.Pacer.Waiting, engine.Options.ServingWait, cancellationToken).ConfigureAwait(false);
-        if (HasBegun) await Task.WhenAll(services.GetRequiredService<ISiloStatusOracle>().GetActiveSilos()
+        if (HasBegun) await Task.WhenAll(Members.GetActiveSilos()
             .Select(silo => OutlastCallsAsync(silo, share, cancellationToken))).ConfigureAwait(false);
         _isOver = true;
         if (HasBegun) Unfinished?.Add("one-way calls that were not passed on", OneWay.Count);
