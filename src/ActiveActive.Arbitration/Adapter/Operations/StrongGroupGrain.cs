@@ -39,9 +39,11 @@ internal sealed class StrongGroupGrain(IStateHost engine, GroupHandOvers handOve
     {
         if (engine.FindHeld(Group) is { } held) return held;
         var refusal = engine.Locator.Redirect(Group);
+        if (refusal is not NotOwnerException owner || owner.OwnerSite != engine.Site || owner.OwnerSilo == engine.Silo) throw refusal;
+
         // Deactivating is not enough: cached addresses would reactivate it here.
-        if (refusal is NotOwnerException owner && owner.OwnerSite == engine.Site && owner.OwnerSilo != engine.Silo)
-            MigrateOnIdle();
-        throw refusal;
+        MigrateOnIdle();
+        // Nothing has been done, so the caller may ask until this grain has arrived there.
+        throw owner.BeforeCall();
     }
 }
