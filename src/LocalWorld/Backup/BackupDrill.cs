@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Launch;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Launch;
 

@@ -1,5 +1,4 @@
 using ActiveActive.Client.Shop;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Demo;

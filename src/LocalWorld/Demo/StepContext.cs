@@ -1,5 +1,4 @@
 using ActiveActive.Client.Shop;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;

@@ -1,5 +1,4 @@
 using ActiveActive.Drills.Histories;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Demo;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.LocalWorld.Launch;

@@ -4,7 +4,6 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActiveActive.Client.Admin;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;
 

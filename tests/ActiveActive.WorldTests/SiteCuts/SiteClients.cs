@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using ActiveActive.Drills.Histories;
-using ActiveActive.Drills.Pacing;
 using ActiveActive.WorldTests.Harness;
 using ActiveActive.WorldTests.Networks;
 

@@ -1,4 +1,3 @@
-using ActiveActive.Drills.Pacing;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Gateway.Admin.Ownership;
 using ActiveActive.Gateway.Admin.Replication;
