@@ -39,8 +39,9 @@ class Browsers:
 
 
 def move_in(user: User, feed: Path, backplane: list[str] | None) -> None:
-    """The edits to Program.cs and appsettings.json are all that the application changes."""
-    shutil.copytree(HERE / "Desk", user.folder / "Desk")
+    """The sample's patch is all that the application changes."""
+    shutil.copytree(PROJECT / "samples/Desk", user.folder / "Desk", ignore=shutil.ignore_patterns("bin", "obj"))
+    user.run(f"git apply --directory=Desk {PROJECT}/samples/move-in.patch", inside=False)
     shutil.copy(HERE / "node_modules/@microsoft/signalr/dist/browser/signalr.min.js", user.folder / "Desk/wwwroot")
     user.use_feed(feed)
     if backplane:
@@ -49,11 +50,6 @@ def move_in(user: User, feed: Path, backplane: list[str] | None) -> None:
                   "<PropertyGroup><DefineConstants>BACKPLANE</DefineConstants></PropertyGroup></Project>")
         user.edit("Desk/Program.cs", "AsDefault();", f"AsDefault(); {statements}")
     user.run("dotnet tool install activeactive --tool-path tools; dotnet add Desk package ActiveActive.Orleans", inside=False)
-    user.edit("Desk/Program.cs", "builder.UseOrleans(", "builder.AddActiveActiveSilo(")
-    user.edit("Desk/Program.cs", '    silo.UseLocalhostClustering(serviceId: "desk");\n', "")
-    user.edit("Desk/Program.cs", "AddDistributedMemoryCache()", "AddActiveActiveCache()")
-    ours = {"Sharing": {"Default": "Strong"}, "Silo": {"ServiceId": "desk"}}
-    user.edit("Desk/appsettings.json", '  "AllowedHosts"', f'  "ActiveActive": {json.dumps(ours)},\n  "AllowedHosts"')
 
 
 def deploy(user: User) -> None:

@@ -22,6 +22,7 @@ app.UseSession();
 app.UseAntiforgery();
 app.MapStaticAssets();
 app.MapForms(CookieAuthenticationDefaults.AuthenticationScheme);
+app.MapGet("/count/{user}", (IGrainFactory grains, string user) => grains.GetGrain<ITally>(user).ReadAsync()).RequireAuthorization();
 app.MapHub<Chat>("/chat").RequireAuthorization();
 app.MapRazorComponents<Board>().AddInteractiveServerRenderMode().RequireAuthorization();
 app.Run();

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace Desk;
 
-/// <summary>Signing in, and a basket that is kept in the session.</summary>
+/// <summary>Signing in, and a basket that is kept in the session. Each item also counts in the user's grain.</summary>
 internal static class Forms
 {
     private const string Release = "release 1";
@@ -21,9 +21,10 @@ internal static class Forms
         });
         app.MapGet("/", (HttpContext http) => Page(http, $"{http.User.Identity!.Name} has{http.Session.GetString("basket")}", "/basket"))
             .RequireAuthorization();
-        app.MapPost("/basket", (HttpContext http, [FromForm] string text) =>
+        app.MapPost("/basket", async (HttpContext http, IGrainFactory grains, [FromForm] string text) =>
         {
             http.Session.SetString("basket", $"{http.Session.GetString("basket")} {text}");
+            await grains.GetGrain<ITally>(http.User.Identity!.Name!).AddAsync();
             return Results.Redirect("/");
         }).RequireAuthorization();
     }
