@@ -1,3 +1,3 @@
 using ActiveActive.Client.Commands;
 
-return await ClientProgram.RunOnConsoleAsync(ToolSpelling.UseIfAsked(args));
+return await CommandTree.RunOnConsoleAsync(ClientProgram.Define, args);

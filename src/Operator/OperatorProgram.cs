@@ -1,10 +1,9 @@
 using System.CommandLine;
 using ActiveActive.Client.Commands;
-using ActiveActive.Operator.Import;
 
 namespace ActiveActive.Operator;
 
-/// <summary>The command line.</summary>
+/// <summary>The program <c>operator</c>: the commands that work on the stores and the arbiter.</summary>
 public static class OperatorProgram
 {
     /// <summary>Runs one command line; exit codes as those of <see cref="ClientProgram"/>.</summary>
@@ -18,17 +17,21 @@ public static class OperatorProgram
         CancellationToken cancellationToken)
     {
         var common = new CommonOptions(output, error, environment);
-        return ClientProgram.RunAsync("operator", Define(common), common, args, output, error, cancellationToken);
+        return CommandTree.RunBranchAsync(Define(common), common, args, cancellationToken);
     }
 
     internal static RootCommand Define(CommonOptions common)
     {
         var root = new RootCommand(
             "Works directly on the arbiter and the stores: ownership of strong state, backup, restore and moving. Also imports existing "
-            + "state. Exit codes: 0 success, 1 failure, 2 usage error.");
+            + "state. Exit codes: 0 success, 1 failure, 2 usage error.")
+        { HelpName = "operator" };
+        var branch = new OwnershipCommands(common);
         common.AddTo(root);
-        new OwnershipCommands(common).AddTo(root);
-        new ImportCommand(common).AddTo(root);
+        branch.AddOptions(root);
+        branch.AddCommands(root);
+        // This program's released spelling. In the tool, 'repair' is the command that mends damaged copies.
+        CommandTree.Find(root, OwnershipCommands.RepairArbiter)!.Aliases.Add("repair");
         return root;
     }
 }

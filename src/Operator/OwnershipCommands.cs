@@ -21,6 +21,8 @@ namespace ActiveActive.Operator;
 /// </summary>
 internal sealed class OwnershipCommands
 {
+    public const string RepairArbiter = "repair-arbiter";
+
     private readonly CommonOptions _common;
     private readonly Option<string?> _arbiter = new(
         "--arbiter")
@@ -74,16 +76,27 @@ internal sealed class OwnershipCommands
 
     public OwnershipCommands(CommonOptions common) => _common = common;
 
-    public void AddTo(Command root)
+    /// <summary>Gives a command, and those below it, the options that name the arbiter and the stores.</summary>
+    public void AddOptions(Command command)
     {
         foreach (var option in new Option[] { _arbiter, _kind, _prefix, _authority, _certificate, _privateKey, _user, _password, _stores,
-            _providers, _service, _lease }) root.Options.Add(option);
-        foreach (var command in new[] { Show(), Create(), TakeOver(), Repair() }) root.Subcommands.Add(command);
-        new BackupCommands(_common, Access).AddTo(root);
-        new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).AddTo(root);
-        root.Subcommands.Add(new SpreadCommand(_common, Access).Build());
-        root.Subcommands.Add(new Far.FarCommands(_common, Access, LeaseSpan).Build());
-        root.Subcommands.Add(new Export.ExportCommand(_common, Access).Build());
+            _providers, _service, _lease }) command.Options.Add(option);
+    }
+
+    /// <summary>Adds this branch to a tree.</summary>
+    /// <returns>Its commands, which need <see cref="AddOptions"/> and the common options.</returns>
+    public Command[] AddCommands(Command tree)
+    {
+        Command[] commands =
+        [
+            Show(), Create(), TakeOver(), Repair(), .. new BackupCommands(_common, Access).Build(),
+            .. new StoreCommands(_common, Access, parsed => parsed.Time(_lease)).Build(), new SpreadCommand(_common, Access).Build(),
+            new Export.ExportCommand(_common, Access).Build(), new Import.ImportCommand(_common).Build(),
+        ];
+        var far = new Far.FarCommands(_common, Access, LeaseSpan).Build();
+        foreach (var command in commands) tree.Subcommands.Add(command);
+        foreach (var command in far) CommandTree.FarGroup(tree).Subcommands.Add(command);
+        return [.. commands, .. far];
     }
 
     private Command Show()
@@ -111,7 +124,7 @@ internal sealed class OwnershipCommands
                         table.AddRow(
                             Tables.Text(group.Value), Tables.Text(record.Epoch.Value), Tables.Text(record.Holder?.Silo),
                             Tables.Text(OwnershipRepair.IsClosed(record)
-                                ? "closed: see 'operator repair'" : string.Join(' ', record.InSync)),
+                                ? "closed: see 'activeactive repair-arbiter'" : string.Join(' ', record.InSync)),
                                 Tables.Text(record.BelongsIn.Value));
                     console.Write(table);
                 });
@@ -221,7 +234,7 @@ internal sealed class OwnershipCommands
         { Description = "what happened; recorded at the arbiter", HelpName = "TEXT", Required = true };
         var (by, without) = (By(), Without("a site whose store is gone for good, or a far site; writes that only it has are lost"));
         var command = new Command(
-            "repair",
+            RepairArbiter,
             "Make ownership safe after the embedded arbiter's members lost power, or the arbiter was restored from a backup. Closes every "
             + "group, fences all stores, compares their logs, and reopens each group on the store that has every write. Strong state is "
             + "unavailable meanwhile. All stores must be up. Exits 1 if a group stays closed because no store has every write; "
@@ -301,7 +314,8 @@ internal sealed class OwnershipCommands
         var given = await Access(parsed).LookAsync(arbiter.Client, stop).ConfigureAwait(false);
         var set = await (given with { MayBeOutdated = mayFence }).RequireAsync(site.Value, stop).ConfigureAwait(false);
         if (new SiteChanges(given.View!.Listing).Followers.Contains(site))
-            throw new ConflictException($"site {site} is a far site: leave it out, or use 'operator far promote'. Nothing was changed.");
+            throw new ConflictException(
+                $"site {site} is a far site: leave it out, or use 'activeactive far promote'. Nothing was changed.");
         if (given.View.Groups > 0 && await set[0].ReadMarkAsync(stop).ConfigureAwait(false) is "")
             throw new ConflictException($"no silo of site {site} has run on that store: check --store. Nothing was changed.");
         return await StoredGroupLogs.ConnectAsync(set, arbiter.Client, stop, mayFence).ConfigureAwait(false);

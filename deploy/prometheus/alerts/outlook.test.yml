@@ -18,7 +18,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#sitelossunsafe
               summary: 'The application might not survive the loss of site b'
-              description: Run client doctor, which gives the reason.
+              description: Run activeactive doctor, which gives the reason.
 
   - name: a certificate comes within three weeks of its end
     interval: 1m
@@ -33,7 +33,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#firstcertificateends
               summary: A certificate of a silo, a gateway or the arbiter ends within three weeks
-              description: Run client doctor, which names it. It should have been renewed by now.
+              description: Run activeactive doctor, which names it. It should have been renewed by now.
 
   - name: backups have stopped
     interval: 1m

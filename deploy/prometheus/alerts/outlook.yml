@@ -9,7 +9,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#sitelossunsafe
           summary: 'The application might not survive the loss of site {{ $labels.activeactive_site }}'
-          description: Run client doctor, which gives the reason.
+          description: Run activeactive doctor, which gives the reason.
 
       - alert: FirstCertificateEnds
         expr: min(activeactive_doctor_certificate_end_seconds) - time() < 21 * 86400
@@ -18,7 +18,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#firstcertificateends
           summary: A certificate of a silo, a gateway or the arbiter ends within three weeks
-          description: Run client doctor, which names it. It should have been renewed by now.
+          description: Run activeactive doctor, which names it. It should have been renewed by now.
 
       - alert: BackupOld
         expr: time() - max(activeactive_doctor_backup_time_seconds) > 50 * 3600

@@ -31,7 +31,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#farsitebehind
               summary: 'The far site lacks the strong writes of site a of the last 120 s'
-              description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
+              description: They would be lost with the city. 'activeactive far status' says how many they are, and why the far site does not follow.
       - eval_time: 6m
         alertname: TransactionsUnfinished
         exp_alerts:
@@ -48,7 +48,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#ownershipgroupsunowned
               summary: '5 groups have no live owner, according to site a'
-              description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'operator take-over' reports what may be lost.
+              description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'activeactive take-over' reports what may be lost.
       - { eval_time: 4m, alertname: OwnershipGroupsInOneStore, exp_alerts: [] }
       - eval_time: 6m
         alertname: OwnershipGroupsInOneStore
@@ -164,7 +164,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#subscriberparked
               summary: 'Site a has parked events for a subscriber that keeps failing'
-              description: Nothing is lost. 'client outbox list' says why; after a fix, run 'client outbox replay'.
+              description: Nothing is lost. 'activeactive outbox list' says why; after a fix, run 'activeactive outbox replay'.
       - { eval_time: 90s, alertname: SubscriberLate, exp_alerts: [] }
       - eval_time: 3m
         alertname: SubscriberLate
@@ -173,7 +173,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#subscriberlate
               summary: 'Events of the outbox have waited in site a for more than two minutes'
-              description: Their subscriber is slow, failing or out of reach. 'client outbox list' says which.
+              description: Their subscriber is slow, failing or out of reach. 'activeactive outbox list' says which.
       - { eval_time: 90s, alertname: SubscriberBacklogFull, exp_alerts: [] }
       - eval_time: 3m
         alertname: SubscriberBacklogFull
@@ -182,7 +182,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#subscriberbacklogfull
               summary: 'A backlog of the outbox in site a is nearly full'
-              description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.
+              description: When it is full, changes that publish to its subscriber are refused. 'activeactive outbox list' says why it waits.
 
   - interval: 15s
     input_series:
@@ -232,7 +232,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#strongcopiesdiffer
               summary: 'Site a has strong state in which the stores differ'
-              description: One copy is wrong. 'client repair' mends it, or names what needs your choice.
+              description: One copy is wrong. 'activeactive repair' mends it, or names what needs your choice.
       - { eval_time: 1m, alertname: StrongStateRepaired, exp_alerts: [] }
       - eval_time: 4m
         alertname: StrongStateRepaired
@@ -241,7 +241,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#strongstaterepaired
               summary: 'Site a has repaired strong state that a store had lost or damaged'
-              description: Find out who changes that store, and run 'client repair' for the rest.
+              description: Find out who changes that store, and run 'activeactive repair' for the rest.
       - { eval_time: 1m, alertname: StrongStateKept, exp_alerts: [] }
       - eval_time: 4m
         alertname: StrongStateKept

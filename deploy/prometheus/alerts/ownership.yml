@@ -9,7 +9,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#ownershipgroupsunowned
           summary: '{{ $value | printf "%.0f" }} groups have no live owner, according to site {{ $labels.site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'operator take-over' reports what may be lost.
+          description: Their grains are not serving calls. A silo whose store is in a group's in-sync set takes it over automatically. If there is none, 'activeactive take-over' reports what may be lost.
 
       - alert: OwnershipArbiterAway
         expr: sum by (site) (activeactive_strong_arbiter_away) > 0
@@ -36,7 +36,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#farsitebehind
           summary: 'The far site lacks the strong writes of site {{ $labels.site }} of the last {{ $value | printf "%.0f" }} s{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: They would be lost with the city. 'client far status' says how many they are, and why the far site does not follow.
+          description: They would be lost with the city. 'activeactive far status' says how many they are, and why the far site does not follow.
 
       - alert: StrongCopiesDiffer
         expr: sum by (site) (activeactive_strong_differing) > 0
@@ -45,7 +45,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#strongcopiesdiffer
           summary: 'Site {{ $labels.site }} has strong state in which the stores differ{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: One copy is wrong. 'client repair' mends it, or names what needs your choice.
+          description: One copy is wrong. 'activeactive repair' mends it, or names what needs your choice.
 
       - alert: StrongStateRepaired
         expr: sum by (site) (increase(activeactive_strong_repaired_total[15m])) > 0
@@ -54,7 +54,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#strongstaterepaired
           summary: 'Site {{ $labels.site }} has repaired strong state that a store had lost or damaged{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Find out who changes that store, and run 'client repair' for the rest.
+          description: Find out who changes that store, and run 'activeactive repair' for the rest.
 
       - alert: StrongStateKept
         expr: sum by (site) (increase(activeactive_strong_kept_total[15m])) > 0
@@ -132,7 +132,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#subscriberparked
           summary: 'Site {{ $labels.site }} has parked events for a subscriber that keeps failing'
-          description: Nothing is lost. 'client outbox list' says why; after a fix, run 'client outbox replay'.
+          description: Nothing is lost. 'activeactive outbox list' says why; after a fix, run 'activeactive outbox replay'.
 
       - alert: SubscriberLate
         expr: max by (site) (activeactive_strong_outbox_late_seconds) > 120
@@ -141,7 +141,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#subscriberlate
           summary: 'Events of the outbox have waited in site {{ $labels.site }} for more than two minutes'
-          description: Their subscriber is slow, failing or out of reach. 'client outbox list' says which.
+          description: Their subscriber is slow, failing or out of reach. 'activeactive outbox list' says which.
 
       - alert: SubscriberBacklogFull
         expr: max by (site) (activeactive_strong_outbox_fill) > 0.8
@@ -150,7 +150,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#subscriberbacklogfull
           summary: 'A backlog of the outbox in site {{ $labels.site }} is nearly full'
-          description: When it is full, changes that publish to its subscriber are refused. 'client outbox list' says why it waits.
+          description: When it is full, changes that publish to its subscriber are refused. 'activeactive outbox list' says why it waits.
 
       - alert: StreamBacklogFull
         expr: max by (site) (activeactive_strong_stream_backlog_fill) > 0.8

@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#trafficsitenotserving
               summary: 'Site b is reachable but not serving calls; they fail over to other sites'
-              description: Callers are not affected yet. 'client status' gives the cause. Check the site's store first.
+              description: Callers are not affected yet. 'activeactive status' gives the cause. Check the site's store first.
       - { eval_time: 2m, alertname: StoreTakesNoWrites, exp_alerts: [] }
       - eval_time: 4m
         alertname: StoreTakesNoWrites
@@ -53,7 +53,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#storetakesnowrites
               summary: 'The store of site a is not accepting writes'
-              description: The other site serves its callers. 'client doctor' gives the cause and the fix.
+              description: The other site serves its callers. 'activeactive doctor' gives the cause and the fix.
       - { eval_time: 4m, alertname: TrafficSiteDown, exp_alerts: [] }
       - eval_time: 4m
         alertname: TrafficSitePartlyDown
@@ -62,7 +62,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#trafficsitepartlydown
               summary: 'Only some gateways can reach site b'
-              description: A network path is down, not the site. Run 'client status' against each gateway to see which are affected.
+              description: A network path is down, not the site. Run 'activeactive status' against each gateway to see which are affected.
       - eval_time: 6m
         alertname: TrafficSiteDown
         exp_alerts:
@@ -188,7 +188,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#hubeventsrefusedforlong
               summary: 'Site b keeps rejecting events from a hub (orders)'
-              description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.
+              description: Their partition is blocked. The silo's log says why; for replicated state, so does 'activeactive replication parked'.
 
   - name: one write near a limit warns, and the warning ends by itself
     interval: 1m
@@ -204,5 +204,5 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#limitnearlyreached
               summary: 'Site a has used 80 % or more of Strong:MaxStateBytes'
-              description: At 100 % writes are refused. Run client doctor, which names the grain.
+              description: At 100 % writes are refused. Run activeactive doctor, which names the grain.
       - { eval_time: 25m, alertname: LimitNearlyReached, exp_alerts: [] }

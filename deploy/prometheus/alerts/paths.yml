@@ -18,7 +18,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#storetakesnowrites
           summary: 'The store of site {{ $labels.activeactive_site }} is not accepting writes{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: The other site serves its callers. 'client doctor' gives the cause and the fix.
+          description: The other site serves its callers. 'activeactive doctor' gives the cause and the fix.
 
       - alert: TrafficSitePartlyDown
         expr: min by (activeactive_site) (activeactive_traffic_site_up) == 0 and max by (activeactive_site) (activeactive_traffic_site_up) == 1
@@ -27,7 +27,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#trafficsitepartlydown
           summary: 'Only some gateways can reach site {{ $labels.activeactive_site }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: A network path is down, not the site. Run 'client status' against each gateway to see which are affected.
+          description: A network path is down, not the site. Run 'activeactive status' against each gateway to see which are affected.
 
       - alert: TrafficSiteNotServing
         expr: sum by (activeactive_site) (increase(activeactive_traffic_failovers_total{activeactive_reason=~"unavailable|unknown"}[5m])) > 0
@@ -35,7 +35,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#trafficsitenotserving
           summary: 'Site {{ $labels.activeactive_site }} is reachable but not serving calls; they fail over to other sites{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Callers are not affected yet. 'client status' gives the cause. Check the site's store first.
+          description: Callers are not affected yet. 'activeactive status' gives the cause. Check the site's store first.
 
       - alert: TrafficShed
         expr: sum by (activeactive_site) (rate(activeactive_traffic_refusals_total[5m])) > 1
@@ -122,7 +122,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#limitnearlyreached
           summary: 'Site {{ $labels.site }} has used 80 % or more of {{ $labels.setting }}'
-          description: At 100 % writes are refused. Run client doctor, which names the grain.
+          description: At 100 % writes are refused. Run activeactive doctor, which names the grain.
 
       - alert: HubNotWritten
         expr: sum by (site, provider) (rate(activeactive_hub_produce_failures_total[1m])) > 0
@@ -166,4 +166,4 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#hubeventsrefusedforlong
           summary: 'Site {{ $labels.site }} keeps rejecting events from a hub ({{ $labels.provider }})'
-          description: Their partition is blocked. The silo's log says why; for replicated state, so does 'client replication parked'.
+          description: Their partition is blocked. The silo's log says why; for replicated state, so does 'activeactive replication parked'.

@@ -53,7 +53,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationdifferedsilently
               summary: 'The store of site b corrupted grain state 2 times'
-              description: Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run client repair to read all state and fix what is corrupt.
+              description: Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run activeactive repair to read all state and fix what is corrupt.
       - eval_time: 8m
         alertname: ReplicationNotCompared
         exp_alerts:
@@ -70,7 +70,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationoutboxaging
               summary: 'Site a has not shipped writes for 1m 0s'
-              description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'client replication status'.
+              description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'activeactive replication status'.
       - { eval_time: 3m, alertname: ReplicationOutboxNearlyFull, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationOutboxNearlyFull
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationeventsparked
               summary: 'Site b could not apply 3 events'
-              description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
+              description: The events are parked, so the sites differ. 'activeactive replication parked' says why; 'activeactive replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
       - { eval_time: 3m, alertname: ReplicationConflictsLost, exp_alerts: [] }
       - eval_time: 10m
         alertname: ReplicationConflictsLost
@@ -96,7 +96,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationconflictslost
               summary: 'The conflict ledger of site b dropped 2 records'
-              description: The ledger could not keep every write that a merge discarded. 'client conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
+              description: The ledger could not keep every write that a merge discarded. 'activeactive conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
       - { eval_time: 3m, alertname: ReplicationEventsMissing, exp_alerts: [] }
       - eval_time: 7m
         alertname: ReplicationEventsMissing
@@ -105,7 +105,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationeventsmissing
               summary: 'Site b missed events from site a'
-              description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'client verify' shows when the sites have converged.
+              description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'activeactive verify' shows when the sites have converged.
       - eval_time: 8m
         alertname: ReplicationStoreNotPowerSafe
         exp_alerts:
@@ -122,7 +122,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationtombstonesnotcollected
               summary: 'Tombstone collection in site a is 2h 0m 0s overdue'
-              description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'client sites remove'.
+              description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'activeactive sites remove'.
       - { eval_time: 3m, alertname: ReplicationParkedNearlyFull, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationParkedNearlyFull
@@ -157,7 +157,7 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationlossatstake
               summary: 'Losing site a now would lose 1200 grains and events'
-              description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
+              description: They are acknowledged there but not known to have reached the other site. 'activeactive replication status' lists them by grain type.
       - { eval_time: 3m, alertname: ReplicationEventsRefused, exp_alerts: [] }
       - eval_time: 6m
         alertname: ReplicationEventsRefused
@@ -184,4 +184,4 @@ tests:
             exp_annotations:
               runbook: docs/reference/alerts.md#replicationnotconfirmed
               summary: 'No other site has confirmed the writes of site a for 3m 0s'
-              description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'client doctor'.
+              description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'activeactive doctor'.

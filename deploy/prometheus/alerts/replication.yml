@@ -9,7 +9,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationoutboxaging
           summary: 'Site {{ $labels.site }} has not shipped writes for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'client replication status'.
+          description: Its hub is down or too slow. Nothing is lost as long as the site survives, but pending writes would be lost with it. See 'activeactive replication status'.
 
       - alert: ReplicationOutboxNearlyFull
         expr: max by (site) (activeactive_replication_outbox_fill) > 0.8
@@ -26,7 +26,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationeventsparked
           summary: 'Site {{ $labels.site }} could not apply {{ $value | printf "%.0f" }} event{{ if ge $value 1.5 }}s{{ end }}'
-          description: The events are parked, so the sites differ. 'client replication parked' says why; 'client replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
+          description: The events are parked, so the sites differ. 'activeactive replication parked' says why; 'activeactive replication replay' retries them, e.g. after an upgrade. FarFuture comes from a silo of an earlier release, is retried automatically, and means that a clock is wrong.
 
       - alert: ReplicationConflictsLost
         expr: sum by (site) (increase(activeactive_replication_conflicts_lost_total[10m])) > 0
@@ -34,7 +34,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationconflictslost
           summary: 'The conflict ledger of site {{ $labels.site }} dropped {{ $value | printf "%.0f" }} record{{ if ge $value 1.5 }}s{{ end }}'
-          description: The ledger could not keep every write that a merge discarded. 'client conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
+          description: The ledger could not keep every write that a merge discarded. 'activeactive conflicts list' shows the rest. Raise Replication:MaxConflicts or Replication:ConflictsPerGrain, or stop both sites from writing the same fields.
 
       - alert: ReplicationParkedNearlyFull
         expr: max by (site) (activeactive_replication_parked_fill) > 0.8
@@ -59,7 +59,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationeventsmissing
           summary: 'Site {{ $labels.site }} missed events from site {{ $labels.origin }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'client verify' shows when the sites have converged.
+          description: The hub lost or trimmed them before they were read. The affected state is fetched over the site link. 'activeactive verify' shows when the sites have converged.
 
       - alert: ReplicationStateNotReceived
         expr: sum by (site, origin) (activeactive_replication_state_pending) > 0
@@ -79,7 +79,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationdifferedsilently
           summary: '{{ if $labels.peer }}Sites {{ $labels.site }} and {{ $labels.peer }} had silently diverged on {{ $value | printf "%.0f" }} grain{{ if ge $value 1.5 }}s{{ end }}{{ else }}The store of site {{ $labels.site }} corrupted grain state {{ $value | printf "%.0f" }} time{{ if ge $value 1.5 }}s{{ end }}{{ end }}'
-          description: '{{ if $labels.peer }}They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.{{ else }}Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run client repair to read all state and fix what is corrupt.{{ end }}'
+          description: '{{ if $labels.peer }}They have been repaired. Undetected divergence points to a bug, but a write that takes longer than Replication:CompareSettleTime to replicate looks the same.{{ else }}Check its disk and memory. State that another site had is repaired. Calls to a grain that no site could restore fail with an error saying so. Run activeactive repair to read all state and fix what is corrupt.{{ end }}'
 
       - alert: ReplicationNotCompared
         expr: (max by (site) (activeactive_replication_compared_age_milliseconds) > 3600000) / 1000
@@ -97,7 +97,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationtombstonesnotcollected
           summary: 'Tombstone collection in site {{ $labels.site }} is {{ $value | humanizeDuration }} overdue'
-          description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'client sites remove'.
+          description: A registered site is not confirming tombstones, so they take up space. Bring it back, or if it is gone for good, run 'activeactive sites remove'.
 
       - alert: ReplicationLossAtStake
         expr: sum by (site) (activeactive_replication_loss) > 1000
@@ -106,7 +106,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationlossatstake
           summary: 'Losing site {{ $labels.site }} now would lose {{ $value | printf "%.0f" }} grains and events{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: They are acknowledged there but not known to have reached the other site. 'client replication status' lists them by grain type.
+          description: They are acknowledged there but not known to have reached the other site. 'activeactive replication status' lists them by grain type.
 
       - alert: ReplicationNotConfirmed
         expr: (max by (site) (activeactive_replication_unconfirmed_age_milliseconds) > 30000) / 1000
@@ -115,7 +115,7 @@ groups:
         annotations:
           runbook: docs/reference/alerts.md#replicationnotconfirmed
           summary: 'No other site has confirmed the writes of site {{ $labels.site }} for {{ $value | humanizeDuration }}{{ range query "max by (drill) (max_over_time(activeactive_drill_running[10m]))" }} (the drill {{ .Labels.drill }} may be the cause){{ end }}'
-          description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'client doctor'.
+          description: They are in its hub. The other site does not read them, or cannot say so because the site link is down. See 'activeactive doctor'.
 
       - alert: ReplicationStoreNotPowerSafe
         expr: min by (site) (activeactive_replication_store_durability) < 2

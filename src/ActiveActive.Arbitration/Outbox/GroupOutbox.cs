@@ -89,7 +89,7 @@ internal sealed class GroupOutbox
             ? $"{queue!.Size.Bytes} bytes of events wait for {subscriber} in group {Held.Group} (Strong:MaxOutboxBytes)"
             : queue is null && (Keeper.StoredQueues / share >= MaxQueues || couriers >= MaxCouriers)
                 ? $"{couriers} subscribers are behind in group {Held.Group}" : null;
-        if (reason is not null) throw new OverloadedException($"{reason}. 'client outbox list' says why.", TimeSpan.FromSeconds(5));
+        if (reason is not null) throw new OverloadedException($"{reason}. 'activeactive outbox list' says why.", TimeSpan.FromSeconds(5));
     }
 
     /// <summary>An envelope without the events that are delivered or in a stored queue; the same object if there are none.</summary>

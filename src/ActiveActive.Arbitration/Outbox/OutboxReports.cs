@@ -74,7 +74,8 @@ internal sealed partial class OutboxReports
     [LoggerMessage(70, LogLevel.Warning, "group {Group}: {Subscriber} did not take an event, and gets it again: {Reason}")]
     private static partial void LogFailed(ILogger logger, GroupId group, GrainId subscriber, string reason);
 
-    [LoggerMessage(71, LogLevel.Error, "group {Group}: the events for {Subscriber} are parked until 'client outbox replay': {Reason}")]
+    [LoggerMessage(71, LogLevel.Error,
+        "group {Group}: the events for {Subscriber} are parked until 'activeactive outbox replay': {Reason}")]
     private static partial void LogParked(ILogger logger, GroupId group, GrainId subscriber, string reason);
 
     [LoggerMessage(72, LogLevel.Error,

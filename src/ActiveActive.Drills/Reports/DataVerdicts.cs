@@ -38,7 +38,7 @@ internal static class DataVerdicts
         + (sites.Zip(state.Hashes).FirstOrDefault(s => s.Second is null).First is { } site ? $"site {site} lacks it" : "differs");
 
     private static DrillVerdict Different(string promise, long count, string unit, IEnumerable<string> cases) =>
-        new(promise, (int)Math.Min(count, int.MaxValue), [.. cases.Take(MostCases).DefaultIfEmpty("'client verify' lists them")])
+        new(promise, (int)Math.Min(count, int.MaxValue), [.. cases.Take(MostCases).DefaultIfEmpty("'activeactive verify' lists them")])
         {
             Result = $"DIFFERENT in {count} {unit}{(count == 1 ? "" : "s")}",
         };

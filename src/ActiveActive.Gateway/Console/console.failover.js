@@ -1,4 +1,4 @@
-// Fail-over: who decides that a site is lost, and how each stands. In the words of 'client failover'.
+// Fail-over: who decides that a site is lost, and how each stands. In the words of 'activeactive failover'.
 const MODES = {
   off: 'fail-over is off: a site that is down gets no calls, and all of them again as soon as it answers',
   manual: 'operators decide that a site is lost, and when its callers come back',

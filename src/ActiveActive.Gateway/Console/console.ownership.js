@@ -67,7 +67,7 @@ ACTS.move = {
     title: `Move all groups to ${siteName(site)}?`, yes: 'Move all', does: HAND_OVER,
     callers: `${siteTitle(site)} serves every call to strong state then. All sites together serve ${callsInWords(allCalls())} now.`,
     groups: `${groupsInWords(groupsElsewhere(site))} of ${number(allGroups().length)} will move.`,
-    undo: 'Press “Move all back”, or run client ownership move --back.',
+    undo: 'Press “Move all back”, or run activeactive ownership move --back.',
     run: () => moveGroups({ all: true, to: site }, `${siteTitle(site)} owns all groups.`),
   }),
 };

@@ -16,7 +16,7 @@ function matchInWords(match) {
 function rulesTable({ rules = [] }) {
   const effect = rule => rule.forbid ? 'nowhere when they write' : rule.shares ? sharesInWords(rule.shares)
     : `${siteName(rule.site)}${rule.only ? ' only' : ''}`;
-  return rules.length === 0 ? note('No rules. ', h('code', null, 'client traffic edit'), ' makes some.')
+  return rules.length === 0 ? note('No rules. ', h('code', null, 'activeactive traffic edit'), ' makes some.')
     : table('Rules in force', ['Rule', 'Calls', 'Go to'],
       rules.map((rule, i) => [`${i + 1}. ${rule.name}`, matchInWords(rule.match) || 'all', effect(rule)]));
 }
@@ -116,7 +116,7 @@ ACTS['shift-stop'] = {
     title: `Stop the shift to ${siteName(shift.to)}?`, yes: 'Stop the shift', basis: shift.id,
     does: `It makes no further step. ${siteTitle(shift.to)} keeps the share that it has: now ${shareOf(shift)} %.`,
     callers: `None move. ${siteTitle(shift.to)} serves ${callsOf(shift.to)}.`, groups: NONE_MOVES,
-    undo: '“Take the shift back” returns what it has moved; client traffic shift goes on from here.',
+    undo: '“Take the shift back” returns what it has moved; activeactive traffic shift goes on from here.',
     run: () => call('DELETE', 'admin/traffic/shift').then(() => 'The shift is stopped.'),
   }),
 };
@@ -129,7 +129,7 @@ ACTS['shift-back'] = {
       + 'at once. The rest go where they went before, also to this site.',
     callers: `${siteTitle(shift.to)} serves ${callsOf(shift.to)} now.`,
     groups: shift.groups ? `What it has moved goes home: up to ${groupsInWords(guestsOf(shift.to))}.` : NONE_MOVES,
-    undo: `Shift again: client traffic shift --to ${shift.to}.`,
+    undo: `Shift again: activeactive traffic shift --to ${shift.to}.`,
     run: () => call('DELETE', 'admin/traffic/shift?back=true').then(() => 'The shift is taken back.'),
   }),
 };

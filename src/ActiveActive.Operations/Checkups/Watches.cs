@@ -48,7 +48,7 @@ internal static class Watches
             Instrument = "activeactive.hub.cache.fill", By = "provider", IsBad = fill => fill > NearlyFull, Grace = Grace,
         },
         new EventWatch("HubBlocked", (n, hub) => $"was blocked by an event of {hub} {Count(n, "time")}",
-            "its log says why the event is refused; for replicated state also: client replication parked")
+            "its log says why the event is refused; for replicated state also: activeactive replication parked")
         {
             Instrument = "activeactive.hub.undeliverable", By = "provider",
         },
@@ -67,7 +67,7 @@ internal static class Watches
             Instrument = "activeactive.replication.outbox.fill", IsBad = fill => fill > NearlyFull,
         },
         new LevelWatch("ParkedFull", (fill, _) => $"has filled {100 * fill:0} % of a partition's room for parked events; a full one stalls",
-            "replay or drop them: client replication parked. The limit is Replication:MaxParked")
+            "replay or drop them: activeactive replication parked. The limit is Replication:MaxParked")
         {
             Instrument = "activeactive.replication.parked.fill", IsBad = fill => fill > NearlyFull,
         },
@@ -77,7 +77,7 @@ internal static class Watches
             Instrument = "activeactive.replication.compared.age", IsBad = ms => ms > Hour,
         },
         new LevelWatch("TombstonesOverdue", (ms, _) => $"keeps tombstones that are {ms / Hour:0} h overdue",
-            "bring back the site that does not confirm them, or remove it: client sites remove")
+            "bring back the site that does not confirm them, or remove it: activeactive sites remove")
         {
             Instrument = "activeactive.replication.tombstones.overdue", IsBad = ms => ms > Hour,
         },
@@ -87,7 +87,7 @@ internal static class Watches
             Instrument = "activeactive.replication.refused.events", By = "reason",
         },
         new EventWatch("EventsMissing", (n, site) => $"missed events of site {site} {Count(n, "time")}",
-            "their state is fetched automatically; check with: client verify")
+            "their state is fetched automatically; check with: activeactive verify")
         {
             Instrument = "activeactive.replication.gaps", By = "origin", Least = EventWatch.Never,
         },
@@ -102,12 +102,12 @@ internal static class Watches
             Least = EventWatch.Never,
         },
         new EventWatch("SitesDiffered", (n, _) => $"repaired {Count(n, "grain")} whose difference nothing had announced",
-            "check the stores' disks and memory, then: client verify")
+            "check the stores' disks and memory, then: activeactive verify")
         {
             Instrument = "activeactive.replication.differences", By = "cause", Only = cause => cause == "lasting",
         },
         new EventWatch("StateDamaged", (n, outcome) => $"found {Count(n, "damaged state")} in the site's store ({outcome})",
-            "check the store's disk and memory, then: client repair. What is unreadable needs a backup")
+            "check the store's disk and memory, then: activeactive repair. What is unreadable needs a backup")
         {
             Instrument = "activeactive.replication.damaged", By = "outcome", Lasts = true,
         },
@@ -155,17 +155,17 @@ internal static class Watches
             Instrument = "activeactive.strong.reminders.late", IsBad = seconds => seconds > 60, Grace = Grace,
         },
         new LevelWatch("SubscriberParked", (n, _) => $"has parked {Count(n, "event")} for subscribers that keep failing",
-            "see why with: client outbox list, then: client outbox replay")
+            "see why with: activeactive outbox list, then: activeactive outbox replay")
         {
             Instrument = "activeactive.strong.outbox.parked", IsBad = n => n > 0,
         },
         new LevelWatch("SubscriberLate", (seconds, _) => $"has not delivered an event of the outbox for {seconds:N0} s",
-            "see why with: client outbox list")
+            "see why with: activeactive outbox list")
         {
             Instrument = "activeactive.strong.outbox.late", IsBad = seconds => seconds > 60,
         },
         new LevelWatch("SubscriberBacklogFull", (fill, _) => $"has filled {100 * fill:0} % of the room for events that wait",
-            "see why with: client outbox list, or raise Strong:MaxOutboxBytes. At 100 %, changes that publish are refused")
+            "see why with: activeactive outbox list, or raise Strong:MaxOutboxBytes. At 100 %, changes that publish are refused")
         {
             Instrument = "activeactive.strong.outbox.fill", IsBad = fill => fill > NearlyFull,
         },
@@ -180,13 +180,13 @@ internal static class Watches
             Instrument = "activeactive.strong.waiting.fill", IsBad = fill => fill > NearlyFull,
         },
         new LevelWatch("StrongCopiesDiffer", (n, _) => $"has found {Count(n, "record")} of strong state in which the stores differ",
-            "'client repair' mends them, or names those that need your choice")
+            "'activeactive repair' mends them, or names those that need your choice")
         {
             Instrument = "activeactive.strong.differing", IsBad = records => records > 0,
         },
         new EventWatch("StrongStateRepaired", (n, _) =>
             $"has repaired {Count(n, "record")} of strong state that a store had lost or damaged",
-            "its log names them. Find out who changes that store, and run 'client repair' for the rest")
+            "its log names them. Find out who changes that store, and run 'activeactive repair' for the rest")
         {
             Instrument = "activeactive.strong.repaired",
         },
@@ -239,7 +239,7 @@ internal static class Watches
             Instrument = "activeactive.callers.over_quota", By = "quota", Least = EventWatch.Never,
         },
         new LevelWatch("CallsPileUp", (fill, site) => $"has {100 * fill:0} % of its limit of calls in flight to site {site}",
-            "look for slow grains, add silos, or move traffic: client traffic shift")
+            "look for slow grains, add silos, or move traffic: activeactive traffic shift")
         {
             Instrument = "activeactive.traffic.fill", By = "activeactive.site", IsBad = fill => fill > NearlyFull, Grace = Grace,
         },

@@ -97,8 +97,8 @@ internal static class ProblemMap
     private static string Remedy(Exception error) => error switch
     {
         _ when IsUnreadable(error) =>
-            "Stored data cannot be read: it is damaged, or was written by a newer version. See the silos' logs; 'client verify' shows "
-            + "whether the other site has an intact copy.",
+            "Stored data cannot be read: it is damaged, or was written by a newer version. See the silos' logs; 'activeactive verify' "
+            + "shows whether the other site has an intact copy.",
         // A silo responds with the last one if it does not know the method or an argument's type.
         SerializerException or UnavailableExceptionFallbackException or TypeLoadException =>
             "The gateway and the silos run different versions that are incompatible. See the gateway's log for details, and update "

@@ -16,7 +16,7 @@ internal sealed class RefusalLog(Checkup checkup) : IRefusalLog
         "StateNotKept", "for what a state holds", "fix the state class or the event, or raise the limit that is named");
 
     private static readonly EventWatch Unreadable = Refusals(
-        "StateUnreadable", "for stored state that it cannot read", "run the version that wrote it; if it is damaged: client repair");
+        "StateUnreadable", "for stored state that it cannot read", "run the version that wrote it; if it is damaged: activeactive repair");
 
     private static readonly EventWatch Overloaded = Refusals(
         "GrainOverloaded", "at a limit", "spread the load over more grains, or raise the limit that is named");

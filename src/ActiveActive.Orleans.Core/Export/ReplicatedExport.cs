@@ -45,7 +45,8 @@ internal sealed class ReplicatedExport(
     {
         var store = _runtime!.Store;
         if (after is null && (await store.Counts.ReadAsync([partition]))[0].Parked is > 0 and var parked)
-            step.Leave("parked replicated writes", $"partition {partition}", "this site lacks them: see 'client replication'", parked);
+            step.Leave(
+                "parked replicated writes", $"partition {partition}", "this site lacks them: see 'activeactive replication'", parked);
         var keys = await store.ListGrainsAsync(partition, after ?? "", PageGrains, step.Stopping);
         await step.ForEachAsync(keys, key =>
             _runtime.Keys.TryParse(key, out var id, out var state) && GrainId.TryParse(id, null, out var grain)
@@ -93,7 +94,7 @@ internal sealed class ReplicatedExport(
     {
         var (record, isSound) = await _runtime!.Store.Digests.ReadCheckedAsync(key);
         var schema = ReplicatedStateMapper.SchemaOf(route.Parameter!, route.Parameter!.GetCustomAttribute<ReplicatedStateAttribute>()!);
-        return !isSound ? throw new FormatException("it is damaged: 'client repair' gets it from the other site")
+        return !isSound ? throw new FormatException("it is damaged: 'activeactive repair' gets it from the other site")
             : record.Schema > schema ? throw new FormatException($"its schema {record.Schema} is newer than this silo's {schema}")
             : record.Version == 0 ? null
             : Causal<MergedValue>.Decode(record.State, _runtime.Limits.Decoding, isOlder: record.Schema < schema).Value;

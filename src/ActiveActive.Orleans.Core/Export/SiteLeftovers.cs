@@ -49,7 +49,7 @@ internal sealed class SiteLeftovers(
 
     private async Task NameOutboxAsync(ExportStep step)
     {
-        const string Remedy = "they are undelivered: let the application run until 'client outbox' shows none";
+        const string Remedy = "they are undelivered: let the application run until 'activeactive outbox' shows none";
         var report = await grains.GetGrain<IOutboxGrain>(0).ListAsync();
         if (report.Unreached is [var unreached, ..]) throw new OwnerUnreachableException($"the outbox cannot be read: {unreached}");
         foreach (var backlog in report.Backlogs.Where(one => !routes.IsOurs(GrainId.Parse(one.Subscriber).Type)))

@@ -16,6 +16,6 @@ internal sealed class ShardConcerns(SiteLayout layout, SiloSettings settings) : 
         foreach (var number in ShardHosting.StoresOf(settings.Store).Select(store => store.Number).Except([.. known.Used(), .. known.Over]))
             yield return new(
                 "StoreUnused", $"{number}", $"has a store {number}, which holds nothing",
-                $"run 'operator spread', or remove Store:Shards:{number}", IsCurrent: true, TimeSpan.Zero);
+                $"run 'activeactive spread', or remove Store:Shards:{number}", IsCurrent: true, TimeSpan.Zero);
     }
 }

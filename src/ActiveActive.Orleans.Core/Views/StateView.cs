@@ -83,7 +83,7 @@ internal sealed class StateView<TState>(
         : layout.Partitions[new ReplicatedKeys("") { Count = layout.Partitions.Length }.PartitionFor(grain.ToString())];
 
     private static SiteUnavailableException Moving(ViewKeeper keeper) =>
-        new($"the view '{keeper.View.Name}' is incomplete while 'operator spread' moves data between this site's stores.");
+        new($"the view '{keeper.View.Name}' is incomplete while 'activeactive spread' moves data between this site's stores.");
 
     /// <returns>Null where there is one store.</returns>
     private async Task<StoreLayout?> RequireAtRestAsync(ViewKeeper keeper) =>

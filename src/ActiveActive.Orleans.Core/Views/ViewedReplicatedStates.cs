@@ -33,7 +33,7 @@ internal sealed class ViewedReplicatedStates<T>(
         var whole = stored.Patches.Count == 0 ? stored.State : BytePatch.Apply(stored.State, stored.Patches);
         if (stored.Form.Schema > schema) throw new FormatException($"schema {stored.Form.Schema} is newer than this silo's {schema}.");
         if (!GrainHash.IsSound(stored.Name, new() { Version = stored.Version, State = whole, Digest = stored.Form.Digest }))
-            throw new FormatException("it is damaged: 'client repair' gets it from the other site.");
+            throw new FormatException("it is damaged: 'activeactive repair' gets it from the other site.");
         var value = Causal<MergedValue>.Decode(whole, runtime.Limits.Decoding, isOlder: stored.Form.Schema < schema).Value;
         return (MergedClass.IsThere(value) ? of.Read(value) : null, true);
     }

@@ -64,10 +64,10 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
         catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             if (version is > 0 and < PostgresSchema.Version)
-                return (null, $"its user may not migrate schema {schema.Name}. Have its owner run what 'operator schema --from {version} "
-                    + "--for USER' prints.");
+                return (null, $"its user may not migrate schema {schema.Name}. Have its owner run what 'activeactive schema "
+                    + $"--from {version} --for USER' prints.");
             return (null, $"its user may not make or use schema {schema.Name} ({error.MessageText}). Grant it CREATE on the database, or "
-                + "have an administrator run what 'operator schema --for USER' prints.");
+                + "have an administrator run what 'activeactive schema --for USER' prints.");
         }
 
         async Task<T?> AskAsync<T>(string statement, Func<NpgsqlDataReader, T> read)

@@ -279,7 +279,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
     [LoggerMessage(4, LogLevel.Warning,
         "partition {Partition}: {Differences} grains differed from {Peer} for longer than replication takes, with no known cause; "
-        + "repaired where they can be merged: 'client verify' shows the rest")]
+        + "repaired where they can be merged: 'activeactive verify' shows the rest")]
     private static partial void LogLasting(ILogger logger, int partition, SiteId peer, int differences);
 
     [LoggerMessage(5, LogLevel.Warning, "partition {Partition}: a state is too large to be exchanged with {Peer}: {Reason}")]

@@ -45,7 +45,7 @@ public static class ReplicatedBackup
     {
         var notes = await LayoutNotes.ReadAsync(store, cancellationToken).ConfigureAwait(false);
         if (notes is { Partitions: > ReplicatedKeys.Partitions } or { Layout: not null })
-            throw new ConflictException("this site has several stores, or more than 64 partitions: use 'operator backup'.");
+            throw new ConflictException("this site has several stores, or more than 64 partitions: use 'activeactive backup'.");
         var (site, filled) = (backup.Header.Site, await ReadRefillAsync().ConfigureAwait(false));
         if (filled is { HasSites: true, Unfilled: > 0 })
             throw new ConflictException(

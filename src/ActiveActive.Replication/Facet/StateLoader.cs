@@ -253,7 +253,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             ? $"site {string.Join(" and ", silent)}, which may have it, did not answer; the first call after it reconnects repairs the "
                 + "state"
             : $"no other site has it. Restore the store from a backup, or give the state up: delete the key '{facet.Key}' in the "
-            + $"store and run 'client repair'";
+            + $"store and run 'activeactive repair'";
         return new SiteUnavailableException(
             $"site {facet.Runtime.Site}'s stored copy of {facet.Context.GrainId}/{facet.Name} is damaged, and {remedy}.",
             new FormatException());

@@ -55,7 +55,7 @@ internal sealed class ConnectedStore
         if (!need.IsMetIn(route.Phase))
             throw new StoreException(
                 CallOutcome.NotApplied,
-                $"partition {partition} is moving to another store: try again after 'operator spread' has moved it.",
+                $"partition {partition} is moving to another store: try again after 'activeactive spread' has moved it.",
                 new IOException());
     }
 

@@ -98,9 +98,9 @@ public sealed partial class Incarnations(Func<string> mint, string restored = ""
 
     /// <summary>Why silos are kept out of a store that is marked with a restore.</summary>
     internal static string WhyClosed(string restore) => restore.StartsWith(Move, StringComparison.Ordinal)
-        ? "'operator move-store' has moved the site away from it, or has not finished moving it here. Finish the move, and set "
-            + "Store:ConnectionString to the new store; or go back with 'operator move-store --reopen'."
-        : $"the restore of backup {restore} to it is not finished: run 'operator restore' again, with the same backup.";
+        ? "'activeactive move-store' has moved the site away from it, or has not finished moving it here. Finish the move, and set "
+            + "Store:ConnectionString to the new store; or go back with 'activeactive move-store --reopen'."
+        : $"the restore of backup {restore} to it is not finished: run 'activeactive restore' again, with the same backup.";
 
     private bool HasEnded(string incarnation)
     {

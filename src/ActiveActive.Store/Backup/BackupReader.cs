@@ -37,7 +37,7 @@ public sealed class BackupReader : IDisposable
             var length = await stream.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellationToken)
                 .ConfigureAwait(false);
             if (length < start.Length || !start.AsSpan().StartsWith(BackupFormat.Magic))
-                throw new BackupException("it is no backup: 'operator backup' makes them.");
+                throw new BackupException("it is no backup: 'activeactive backup' makes them.");
             var version = BinaryPrimitives.ReadInt32LittleEndian(start.AsSpan(BackupFormat.Magic.Length));
             if (version is < BackupFormat.FirstVersion or > BackupFormat.Version)
                 throw new BackupException(

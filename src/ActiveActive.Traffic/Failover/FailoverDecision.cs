@@ -51,10 +51,10 @@ internal static class FailoverDecision
     /// <summary>What the next decision about the site is waiting for, as a sentence; null if nothing.</summary>
     public static string? Waits(FailoverPolicy policy, SiteFailover site, in FailoverSight seen) => site.Phase switch
     {
-        FailoverPhase.LossProposed or FailoverPhase.ReturnProposed => "an operator has to approve it: client failover approve",
+        FailoverPhase.LossProposed or FailoverPhase.ReturnProposed => "an operator has to approve it: activeactive failover approve",
         FailoverPhase.Lost when seen.Missing is { } missing => missing,
         FailoverPhase.Lost when policy.Mode == FailoverMode.Manual || site.IsHeld =>
-            "an operator gives its callers back: client failover back",
+            "an operator gives its callers back: activeactive failover back",
         FailoverPhase.Lost => Text(
             $"it has been healthy for {seen.WholeFor.TotalSeconds:0} s of {policy.BackAfterLosses(site.Losses).TotalSeconds:0} s"),
         FailoverPhase.Returning => Text($"it has {site.Share} % of its callers"),
@@ -64,7 +64,7 @@ internal static class FailoverDecision
         _ when seen is { IsReached: true, IsHeard: false } => "the arbiter hears none of its silos, but gateways reach it",
         _ when seen is { IsReached: false, IsHeard: false, CanOthersServe: false } => "it seems to be lost, and no other site takes calls",
         _ when seen is { IsReached: false, IsHeard: false } => policy.Mode == FailoverMode.Manual
-            ? "it seems to be lost: an operator decides, with client failover to"
+            ? "it seems to be lost: an operator decides, with activeactive failover to"
             : Text($"it seems to be lost, for {seen.GoneFor.TotalSeconds:0} s"),
         _ => null,
     };

@@ -70,7 +70,7 @@ internal sealed class OperatorFaults(FaultProgram program, AdminClient admin, st
         var isEnded = await EndAsync(open).ConfigureAwait(false);
         if (isNeeded)
             screen.Fail(
-                "the drill may still wait to hear that its faults are over: run 'client drill abort --fault-command PROGRAM'.",
+                "the drill may still wait to hear that its faults are over: run 'activeactive drill abort --fault-command PROGRAM'.",
                 ErrorSlugs.Conflict, CallOutcome.NotApplied);
         return isEnded && !isNeeded;
     }

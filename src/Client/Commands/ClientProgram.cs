@@ -1,10 +1,8 @@
 using System.CommandLine;
-using ActiveActive.Client.Terminal;
-using ActiveActive.Client.World;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary>The command line: parses, runs one command, and turns what went wrong into one line and an exit code.</summary>
+/// <summary>The program <c>client</c>: the commands that go through the gateways.</summary>
 public static class ClientProgram
 {
     /// <summary>The command did what it was asked.</summary>
@@ -28,92 +26,31 @@ public static class ClientProgram
         CancellationToken cancellationToken)
     {
         var common = new CommonOptions(output, error, environment);
-        return RunAsync("client", Define(common), common, args, output, error, cancellationToken);
+        return CommandTree.RunBranchAsync(Define(common), common, args, cancellationToken);
     }
 
     internal static RootCommand Define(CommonOptions common)
     {
         var root = new RootCommand(
-            "Shop client, load generator and admin tool for an active-active shop. Exit codes: 0 success, 1 failure, 2 usage error.");
+            "Shop client, load generator and admin tool for an active-active shop. Exit codes: 0 success, 1 failure, 2 usage error.")
+        { HelpName = "client" };
         common.AddTo(root);
-        root.Subcommands.Add(ShopCommands.Create(common));
-        root.Subcommands.Add(LoadCommand.Create(common));
-        root.Subcommands.Add(VerifyCommand.Create(common));
-        root.Subcommands.Add(RepairCommand.Create(common));
-        root.Subcommands.Add(ReplicationCommands.Create(common));
-        root.Subcommands.Add(ConflictCommands.Create(common));
-        root.Subcommands.Add(SitesCommands.Create(common));
-        root.Subcommands.Add(OwnershipCommands.Create(common));
-        root.Subcommands.Add(FarCommands.Create(common));
-        root.Subcommands.Add(OutboxCommands.Create(common));
-        root.Subcommands.Add(TrafficCommands.Create(common));
-        root.Subcommands.Add(FailoverCommands.Create(common));
-        root.Subcommands.Add(DrillCommands.Create(common));
-        root.Subcommands.Add(ReservationCommands.Create(common));
-        root.Subcommands.Add(AuditCommands.Create(common));
-        root.Subcommands.Add(SecretsCommands.Create(common));
-        foreach (var command in OperatorCommands.Create(common)) root.Subcommands.Add(command);
+        AddCommands(root, common);
         return root;
     }
 
-    /// <summary>Runs one command line on the console. The first Ctrl-C stops it gracefully; the second kills the process.</summary>
-    internal static async Task<int> RunOnConsoleAsync(IReadOnlyList<string> args)
+    /// <summary>Adds this branch to a tree. Its commands need the options of <paramref name="common"/>.</summary>
+    internal static void AddCommands(Command tree, CommonOptions common)
     {
-        using var stop = new CancellationTokenSource();
-        Console.CancelKeyPress += (_, pressed) =>
-        {
-            if (stop.IsCancellationRequested) return;
-            pressed.Cancel = true;
-            stop.Cancel();
-        };
-        return await RunAsync(args, Console.Out, Console.Error, Environment.GetEnvironmentVariable, stop.Token).ConfigureAwait(false);
-    }
-
-    /// <summary>Runs one command line of any program with these options.</summary>
-    internal static async Task<int> RunAsync(
-        string name, RootCommand root, CommonOptions common, IReadOnlyList<string> args, TextWriter output, TextWriter error,
-        CancellationToken cancellationToken)
-    {
-        (output, error) = (new VisibleWriter(output), new VisibleWriter(error));
-        var parsed = root.Parse(args);
-        if (parsed.Errors.Count > 0)
-        {
-            foreach (var mistake in Mistakes.Of(parsed)) await error.WriteLineAsync(mistake).ConfigureAwait(false);
-            await error.WriteLineAsync($"Run '{name} {Path(parsed)}--help' for usage.").ConfigureAwait(false);
-            return Usage;
-        }
-
-        try
-        {
-            var invocation = new InvocationConfiguration
-            {
-                Output = output, Error = error, EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = FaultCommandOption.TimeToExit(parsed),
-            };
-            return await parsed.InvokeAsync(invocation, cancellationToken).ConfigureAwait(false);
-        }
-        catch (UsageException e)
-        {
-            common.Screen(parsed).Fail(e.Message, "usage", CallOutcome.NotApplied);
-            return Usage;
-        }
-        catch (ActiveActiveException e)
-        {
-            common.Screen(parsed).Fail(e.Message, e.Slug, e.Outcome);
-            return Failed;
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            common.Screen(parsed).Fail("cancelled before a response arrived.", "cancelled", CallOutcome.Unknown);
-            return Failed;
-        }
-    }
-
-    private static string Path(ParseResult parsed)
-    {
-        var names = new Stack<string>();
-        for (var at = parsed.CommandResult; at.Parent is System.CommandLine.Parsing.CommandResult parent; at = parent)
-            names.Push(at.Command.Name);
-        return names.Count == 0 ? "" : string.Join(' ', names) + " ";
+        Command[] commands =
+        [
+            ShopCommands.Create(common), LoadCommand.Create(common), VerifyCommand.Create(common), RepairCommand.Create(common),
+            ReplicationCommands.Create(common), ConflictCommands.Create(common), SitesCommands.Create(common),
+            OwnershipCommands.Create(common), OutboxCommands.Create(common), TrafficCommands.Create(common),
+            FailoverCommands.Create(common), DrillCommands.Create(common), ReservationCommands.Create(common),
+            AuditCommands.Create(common), SecretsCommands.Create(common), .. OperatorCommands.Create(common),
+        ];
+        foreach (var command in commands) tree.Subcommands.Add(command);
+        CommandTree.FarGroup(tree).Subcommands.Add(FarCommands.Status(common));
     }
 }

@@ -10,7 +10,7 @@ using ActiveActive.Security;
 namespace ActiveActive.Client.Commands;
 
 /// <summary>The options common to all commands, and what is built from them.</summary>
-internal sealed class CommonOptions
+internal sealed class CommonOptions(TextWriter output, TextWriter error, Func<string, string?> environment)
 {
     private readonly Option<string?> _world = new(
         "--world")
@@ -48,16 +48,15 @@ internal sealed class CommonOptions
     private readonly Option<bool> _json = new("--json") { Description = "print JSON instead of text", Recursive = true };
     private readonly Option<GivenTime?> _timeout =
         Durations.Option("--timeout", "total timeout for a call, including retries", ("1ms", "1h"), "30s").ForSubcommands();
-    private readonly Func<string, string?> _environment;
+
+    public TextWriter Output => output;
+
+    public TextWriter Error => error;
 
     /// <summary>Looks up an environment variable.</summary>
-    public Func<string, string?> Environment => _environment;
+    public Func<string, string?> Environment => environment;
 
-    private readonly TextWriter _out;
-    private readonly TextWriter _error;
-
-    public CommonOptions(TextWriter output, TextWriter error, Func<string, string?> environment) =>
-        (_out, _error, _environment) = (output, error, environment);
+    public static CommonOptions OfConsole() => new(Console.Out, Console.Error, System.Environment.GetEnvironmentVariable);
 
     public void AddTo(Command root)
     {
@@ -71,7 +70,7 @@ internal sealed class CommonOptions
         root.Options.Add(_json);
     }
 
-    public Screen Screen(ParseResult parsed) => new(_out, _error, parsed.GetValue(_json), _environment("COLUMNS"));
+    public Screen Screen(ParseResult parsed) => new(output, error, parsed.GetValue(_json), environment("COLUMNS"));
 
     public TimeSpan Timeout(ParseResult parsed) => parsed.Time(_timeout);
 
@@ -155,7 +154,7 @@ internal sealed class CommonOptions
     }
 
     private string? Text(ParseResult parsed, Option<string?> option, string variable) =>
-        parsed.GetValue(option) is { Length: > 0 } given ? given : _environment(variable) is { Length: > 0 } set ? set : null;
+        parsed.GetValue(option) is { Length: > 0 } given ? given : environment(variable) is { Length: > 0 } set ? set : null;
 
     private static string[] List(string? text) =>
         text?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) ?? [];

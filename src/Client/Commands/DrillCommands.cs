@@ -85,7 +85,7 @@ internal static class DrillCommands
                 var id = run.GetProperty("id").GetString()!;
                 if (!parsed.GetValue(noWait)) return await WatchAsync(common, parsed, runner, id, program, stop).ConfigureAwait(false);
                 common.Screen(parsed).Show(
-                    run, console => console.WriteLine($"{Text(run, "gateway")} runs it: 'client drill watch' shows how it goes"));
+                    run, console => console.WriteLine($"{Text(run, "gateway")} runs it: 'activeactive drill watch' shows how it goes"));
                 return ClientProgram.Ok;
             }
             catch (AdminException refused) when (file is not null)
@@ -127,7 +127,7 @@ internal static class DrillCommands
             if (!drills.TryGetProperty("run", out var run))
                 throw Text(drills, "unknown") is { Length: > 0 } unknown
                     ? new AdminException(ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, unknown) : new UsageException(
-                        "no drill has run yet: start one with 'client drill run NAME'.");
+                        "no drill has run yet: start one with 'activeactive drill run NAME'.");
             return await WatchAsync(common, parsed, admin, Text(run, "id"), program, stop).ConfigureAwait(false);
         });
     }
@@ -148,7 +148,8 @@ internal static class DrillCommands
                 return await new OperatorFaults(program, admin, Text(run, "id"), screen, TimeProvider.System).LeaveAsync()
                     .ConfigureAwait(false) ? ClientProgram.Ok : ClientProgram.Failed;
             if (OperatorFaults.HasAny(run))
-                screen.Line("a client ends its faults; if the one that began them is gone: client drill abort --fault-command PROGRAM");
+                screen.Line(
+                    "a client ends its faults; if the one that began them is gone: activeactive drill abort --fault-command PROGRAM");
             return ClientProgram.Ok;
         });
     }
@@ -197,8 +198,8 @@ internal static class DrillCommands
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            screen.Line(faults is null ? "the drill goes on; 'client drill watch' shows it again, 'client drill abort' ends it"
-                : "ending the drill's steps and faults; 'client drill watch' shows the rest");
+            screen.Line(faults is null ? "the drill goes on; 'activeactive drill watch' shows it again, 'activeactive drill abort' ends it"
+                : "ending the drill's steps and faults; 'activeactive drill watch' shows the rest");
         }
         finally
         {
@@ -277,7 +278,7 @@ internal static class DrillCommands
         if (IsPractice(report)) console.WriteLine("this was practice: no fault was made, so it says nothing of a loss");
         var why = Text(report, "why");
         console.WriteLine($"{Text(report, "drill")} {Outcome(report)}{(why.Length > 0 ? $": {why}" : "")} "
-            + $"(client drill report {Text(report, "id")} --html FILE)");
+            + $"(activeactive drill report {Text(report, "id")} --html FILE)");
     }
 
     private static void PrintVerdicts(IAnsiConsole console, JsonElement report)

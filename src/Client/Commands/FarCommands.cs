@@ -4,26 +4,23 @@ using Spectre.Console;
 
 namespace ActiveActive.Client.Commands;
 
-/// <summary><c>far</c>: how far behind the far site is.</summary>
+/// <summary><c>far status</c>: how far behind the far site is.</summary>
 internal static class FarCommands
 {
-    public static Command Create(CommonOptions common)
+    public static Command Status(CommonOptions common)
     {
         var status = new Command(
             "status", "Show what strong state would be lost if the city died now. Exits 1 unless a far site follows the city.");
-        return new Command("far", "Inspect the far site. To promote it, use 'operator far promote'.")
+        return common.WithAdmin(status, async (parsed, admin, stop) =>
         {
-            common.WithAdmin(status, async (parsed, admin, stop) =>
+            var document = await admin.GetOwnershipAsync(stop).ConfigureAwait(false);
+            common.Screen(parsed).Show(new { far = document.Far, document.Unknown }, console =>
             {
-                var document = await admin.GetOwnershipAsync(stop).ConfigureAwait(false);
-                common.Screen(parsed).Show(new { far = document.Far, document.Unknown }, console =>
-                {
-                    foreach (var line in Describe(document.Far).Concat(DescribeReplicated(document.Far)).Concat(document.Unknown))
-                        console.WriteLine(line);
-                });
-                return document.Far is { IsPromoted: false, BehindMs: not null, Trouble: null } ? ClientProgram.Ok : ClientProgram.Failed;
-            }),
-        };
+                foreach (var line in Describe(document.Far).Concat(DescribeReplicated(document.Far)).Concat(document.Unknown))
+                    console.WriteLine(line);
+            });
+            return document.Far is { IsPromoted: false, BehindMs: not null, Trouble: null } ? ClientProgram.Ok : ClientProgram.Failed;
+        });
     }
 
     /// <summary>The report in words.</summary>
@@ -37,7 +34,7 @@ internal static class FarCommands
 
         if (far.IsPromoted)
         {
-            yield return $"the far site {far.Site} is promoted; once the city runs again, use 'operator far return'";
+            yield return $"the far site {far.Site} is promoted; once the city runs again, use 'activeactive far return'";
             if (far.Fenced.Count > 0) yield return $"until then {string.Join(" and ", far.Fenced)} get no copy of strong state";
             yield break;
         }
@@ -53,7 +50,7 @@ internal static class FarCommands
             { LostWrites: 0 } => "every later strong write would be lost; how many there are is not known",
             _ => $"every later strong write would be lost; the owners that answer know of {far.LostWrites}",
         };
-        if (far is { Trouble: not null, BehindMs: not null }) yield return $"if the city is lost: operator far promote {far.Site}";
+        if (far is { Trouble: not null, BehindMs: not null }) yield return $"if the city is lost: activeactive far promote {far.Site}";
     }
 
     private static IEnumerable<string> DescribeReplicated(FarSiteReport? far) => far is not { IsPromoted: false } ? []

@@ -6,16 +6,22 @@ namespace ActiveActive.Client.Commands;
 /// <summary>What is wrong with a command line, in the user's own terms.</summary>
 internal static class Mistakes
 {
-    /// <summary>One line each. A misspelt word is reported alone: it causes the other errors.</summary>
-    public static IEnumerable<string> Of(ParseResult parsed) =>
-        Misspelt(parsed) is { } guess ? [guess] : parsed.Errors.Select(Plain).Distinct();
+    /// <summary>Writes a line for each, and where the usage is. A misspelt word is reported alone: it causes the other errors.</summary>
+    public static void Report(ParseResult parsed, TextWriter error)
+    {
+        foreach (var mistake in Misspelt(parsed) is { } guess ? [guess] : parsed.Errors.Select(Plain).Distinct()) error.WriteLine(mistake);
+        error.WriteLine($"Run '{PathOf(parsed.CommandResult)} --help' for usage.");
+    }
+
+    private static string PathOf(CommandResult result) =>
+        result.Parent is CommandResult parent ? $"{PathOf(parent)} {result.Command.Name}" : ((RootCommand)result.Command).HelpName!;
 
     private static string? Misspelt(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
         if (command.Subcommands.Count > 0 && parsed.UnmatchedTokens is [[not '-', ..] word, ..]
             && (Below(command).FirstOrDefault(path => path.EndsWith($" {word}", StringComparison.Ordinal))
-                ?? NearestName.Find(word, command.Subcommands.Select(c => c.Name))) is { } meant)
+                ?? NearestName.Find(word, command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))) is { } meant)
             return $"'{word}' is not a command: did you mean {meant}?";
 
         string[] options = [.. command.Options.Concat(Inherited(parsed.CommandResult)).Select(o => o.Name)];

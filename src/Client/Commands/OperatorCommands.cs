@@ -123,7 +123,8 @@ internal static class OperatorCommands
         {
             var path = $"admin/processes/{Uri.EscapeDataString(p.GetValue(name)!)}/start";
             var process = await admin.SendJsonAsync(HttpMethod.Post, path, null, stop).ConfigureAwait(false);
-            common.Screen(p).Show(process, console => console.WriteLine($"{p.GetValue(name)} starts; 'client doctor' says how it goes"));
+            common.Screen(p).Show(
+                process, console => console.WriteLine($"{p.GetValue(name)} starts; 'activeactive doctor' says how it goes"));
         });
     }
 
@@ -179,7 +180,7 @@ internal static class OperatorCommands
 
             console.WriteLine(
                 $"{started.Kind} {started.Target}{processes}: fault {started.Id}, until {started.Until.ToLocalTime():HH:mm:ss}");
-            console.WriteLine($"end it now with: client heal {started.Id}");
+            console.WriteLine($"end it now with: activeactive heal {started.Id}");
         });
     }
 

@@ -12,7 +12,7 @@ internal static class OwnershipCommands
     {
         var root = new Command(
             "ownership",
-                "Show which site owns each group of strong state, and move groups. To ask the arbiter directly, use 'operator show'.");
+                "Show which site owns each group of strong state, and move groups. To ask the arbiter directly, use 'activeactive show'.");
         root.Subcommands.Add(Show(common));
         root.Subcommands.Add(Move(common));
         return root;

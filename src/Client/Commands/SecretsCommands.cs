@@ -58,7 +58,7 @@ internal static class SecretsCommands
 
         if (kept.Length > 0)
             screen.Line($"the old {KeyFiles.Replication} still verifies events on their way, and no other is drawn until it is dropped: "
-                + "when 'client verify' passes, repeat with --step drop.");
+                + "when 'activeactive verify' passes, repeat with --step drop.");
         if (screen.IsJson)
             screen.Document(new { keys = files.Names, step = steps[^1].ToString().ToLowerInvariant(), stillAccepted = kept });
     }

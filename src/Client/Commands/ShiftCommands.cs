@@ -116,7 +116,7 @@ internal static class ShiftCommands
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            screen.Line("the gateways go on with it; 'client traffic stop' ends it");
+            screen.Line("the gateways go on with it; 'activeactive traffic stop' ends it");
             return ClientProgram.Failed;
         }
     }

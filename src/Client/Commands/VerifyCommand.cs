@@ -55,7 +55,7 @@ internal static class VerifyCommand
                     // Bad news first.
                     if (!strong.HasFailed) Show(console, replication.IsOff ? null : result);
                     StrongCheck.Show(console, strong);
-                    if (strong.Differing > 0) console.WriteLine("  'client repair' mends what has a good copy");
+                    if (strong.Differing > 0) console.WriteLine("  'activeactive repair' mends what has a good copy");
                     if (strong.HasFailed) Show(console, replication.IsOff ? null : result);
                 });
             return identical ? ClientProgram.Ok : ClientProgram.Failed;

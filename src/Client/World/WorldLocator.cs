@@ -14,7 +14,7 @@ public sealed class WorldLocator(WorldSettings settings)
     /// <summary>Data folder of a local world when none is named.</summary>
     public const string DefaultFolder = ".world";
 
-    private const string StartOne = "start one with 'dotnet run -c Release --project src/LocalWorld', or name its folder with --world DIR";
+    private const string StartOne = "start one with 'activeactive', or name its folder with --world DIR";
 
     /// <summary>The gateways, in the order in which to try them.</summary>
     /// <exception cref="UsageException">None can be found.</exception>

@@ -51,10 +51,10 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
             new("ConsistentCut", "no write is there without those that were acknowledged before it",
                 [.. _chains.Zip(kept).SelectMany(chain => chain.First.FindHoles(chain.Second))]),
             new("NoTransactionSplit", "the accounts add up", balances.Sum() == 0 ? [] : [$"their sum is {balances.Sum()}."]),
-            new("LossAnnounced", "every lost write was acknowledged after the time that 'operator far promote' had named",
+            new("LossAnnounced", "every lost write was acknowledged after the time that 'activeactive far promote' had named",
                 [.. _chains.Zip(kept, (chain, values) => chain.FirstLost(values)).Where(at => at < announced)
                     .Select(at => $"a write of {at:O} is lost, and the time was {announced:O}.")]),
-            new("LossListed", "'operator far return' lists every state with a lost write, with its last value",
+            new("LossListed", "'activeactive far return' lists every state with a lost write, with its last value",
                 [.. FindUnlisted(kept, lostFile)]),
             new("ReturnKeepsAll", "the city then serves what the far site had and wrote, and no lost write reappears",
                 witness == 1 && balances.SequenceEqual(balancesAgain) && kept.Zip(again).All(pair => pair.First.SequenceEqual(pair.Second))

@@ -23,7 +23,7 @@ internal static class UpCommand
             DefaultValueFactory = _ => ".world"
         };
         var restore = new Option<string?>("--restore")
-        { HelpName = "FILE", Description = "A backup to restore, into a new folder; see 'operator backup'." };
+        { HelpName = "FILE", Description = "A backup to restore, into a new folder; see 'activeactive backup'." };
         command.Options.Add(data);
         command.Options.Add(restore);
         options.AddTo(command);

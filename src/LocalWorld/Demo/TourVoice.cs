@@ -28,7 +28,7 @@ internal sealed class TourVoice(TextWriter output, bool json)
         var effects = string.Join(", ", result.WritesChecked.Select(w => $"{w.Value} acknowledged writes in site {w.Key}"));
         if (effects.Length > 0) Say($"   effects    {effects}: each there exactly once");
         foreach (var (name, value) in result.Measures) Say($"   measured   {name} = {value}");
-        foreach (var command in result.Step.ByHand) Say($"   by hand    ./client {command}");
+        foreach (var command in result.Step.ByHand) Say($"   by hand    ./activeactive {command}");
         if (result.Failure is null) Say($"   held       after {result.Elapsed.TotalSeconds:0.0} s");
         else Say($"   DID NOT HOLD: {result.Failure}");
     }

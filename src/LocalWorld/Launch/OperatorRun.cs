@@ -33,7 +33,7 @@ internal static class OperatorRun
     /// <returns>What it prints with <c>--json</c>.</returns>
     /// <exception cref="WorldException">It failed; the message says why.</exception>
     public static Task<string> FarAsync(WorldPlan plan, string[] command, CancellationToken cancellationToken) => InstalledProgram.RunAsync(
-        $"'operator far {command[0]}'", Command(plan, ["far", .. command, "--json", "--far-arbiter", plan.FarArbiter!.Origin()]),
+        $"'activeactive far {command[0]}'", Command(plan, ["far", .. command, "--json", "--far-arbiter", plan.FarArbiter!.Origin()]),
         cancellationToken);
 
     /// <summary>The program and its arguments.</summary>

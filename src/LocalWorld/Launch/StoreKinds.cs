@@ -33,7 +33,7 @@ internal static class StoreKinds
         var option = new Option<int>("--stores")
         {
             DefaultValueFactory = _ => 1,
-            Description = "Stores per site, unless the data folder has more. Added ones shift the ports; 'operator spread' fills them.",
+            Description = "Stores per site, unless the data folder has more. Added ones shift the ports; 'activeactive spread' fills them.",
         };
         return option.AcceptOnlyFromAmong([.. Enumerable.Range(1, WorldOptions.MaxStores).Select(count => $"{count}")]);
     }

@@ -41,7 +41,7 @@ internal sealed class Supervisor(IReadOnlyList<SupervisedProcess> processes)
             ?? throw new NotFoundException(
                 $"there is no process '{name}'; there are {string.Join(", ", processes.Select(p => p.Spec.Name))}.");
         return process.StartAgain() ? process : throw new ConflictException(process.State.IsHeld
-            ? $"{name} is kept down by a fault: end it with 'client heal'."
+            ? $"{name} is kept down by a fault: end it with 'activeactive heal'."
             : $"{name} was not given up: it is {process.State.Status}, and restarts automatically if it exits.");
     }
 

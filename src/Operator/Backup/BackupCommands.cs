@@ -25,11 +25,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     private readonly Option<bool> _withoutStrong = new("--without-strong")
     { Description = "skip strong state; no arbiter is needed" };
 
-    public void AddTo(Command root)
-    {
-        root.Subcommands.Add(Backup());
-        root.Subcommands.Add(Restore());
-    }
+    public Command[] Build() => [Backup(), Restore()];
 
     private Command Backup()
     {
@@ -188,7 +184,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             if (header.Affinity is { } rule) console.Write(new Text($"  grouped by Strong:Affinity={rule}\n"));
             foreach (var gap in GapsOf(header, summary)) console.Write($"  {gap}\n");
             foreach (var state in damaged)
-                console.Write($"  NOT in it, because the store has damaged it: {state}. Run 'client repair', and back up again\n");
+                console.Write($"  NOT in it, because the store has damaged it: {state}. Run 'activeactive repair', and back up again\n");
             console.Write($"  {took.TotalSeconds:0.0} s\n");
         });
 

@@ -78,7 +78,7 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
             partition => replicated.All[stores.StoreOf(partition)], stores[0].Keys, writer, cancellationToken).ConfigureAwait(false);
         if (((await given.ReadAsync(arbiter, cancellationToken).ConfigureAwait(false)).Layout?.Moves ?? 0) != (stores.Layout?.Moves ?? 0))
             throw new ConflictException(
-                $"site {site} began to move data between its stores: back up after 'operator spread' has finished.");
+                $"site {site} began to move data between its stores: back up after 'activeactive spread' has finished.");
         (await ReadRefillAsync().ConfigureAwait(false)).RequireNoLossSince(filled, site.Value);
         // No silo need have noticed. With strong state, the arbiter shows such a loss.
         if (arbiter is null && writer.Count == 0 && !filled.HasSites && !AllowsIncomplete)

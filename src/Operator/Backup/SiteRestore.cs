@@ -82,7 +82,7 @@ internal sealed class SiteRestore(SiteId site, IReadOnlyList<StoreSet> stores, I
                     .ConfigureAwait(false);
         if (arbiter is null || backup.Groups == 0)
             return own.Connections.Count == 1 ? own : throw new UsageException(
-                "without strong state a backup is restored into store 0 alone: name only that, and run 'operator spread' later.");
+                "without strong state a backup is restored into store 0 alone: name only that, and run 'activeactive spread' later.");
         foreach (var other in stores.Where(set => set.Site != site))
             await (other with { Partitions = own.Partitions }).LayOutAsync(arbiter, backup.Groups, cancellationToken).ConfigureAwait(false);
         var laidOut = await own.LayOutAsync(arbiter, backup.Groups, cancellationToken).ConfigureAwait(false);

@@ -92,7 +92,7 @@ internal sealed class ExportCommand(CommonOptions common, Func<ParseResult, Owne
         var plan = await sites.PlanAsync(sites.WasPaused ? "plan" : "prepare", "planning", stop).ConfigureAwait(false);
         if (plan.Blocks(isPartial, mayResolve: true))
             return End(screen, plan, isFailure: true, sites.WasPaused ? $"{Refused} {StaysPaused}" : Refused);
-        screen.Line("pausing the application; until 'operator export --cancel' it stays paused, even if this command is interrupted");
+        screen.Line("pausing the application; until 'activeactive export --cancel' it stays paused, even if this command is interrupted");
         try
         {
             return await PauseAndWriteAsync(screen, sites, isPartial, stop).ConfigureAwait(false);

@@ -42,7 +42,7 @@ internal sealed class ExportingSites
         if (_sites.SelectMany(site => site.Of.Sites).Except(_sites.Select(site => site.Of.Site)).FirstOrDefault() is { } missing)
             throw new UsageException(
                 $"site {missing} would be left out: specify one silo per site with --silo URL,URL. If it is gone for good, remove it "
-                + "first with 'client sites remove'.");
+                + "first with 'activeactive sites remove'.");
     }
 
     /// <summary>Has each silo find out which of its providers' tables are one, by writing and clearing blank rows.</summary>

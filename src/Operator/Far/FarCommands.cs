@@ -17,13 +17,15 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
 {
     private readonly Option<string?> _arbiter = new("--far-arbiter")
     {
-        Description = "all members of the far site's arbiter (default: the local world's)", HelpName = "URL,URL,URL", Recursive = true,
+        Description = "all members of the far site's arbiter (default: the local world's)", HelpName = "URL,URL,URL",
     };
 
-    public Command Build() => new("far", "Promote the far site when the city is lost, and give strong state back when it has returned.")
+    public Command[] Build()
     {
-        _arbiter, Promote(), Return(),
-    };
+        Command[] commands = [Promote(), Return()];
+        foreach (var command in commands) command.Options.Add(_arbiter);
+        return commands;
+    }
 
     private static string Loss(FarCut cut) => string.Create(CultureInfo.InvariantCulture,
         $"the far site has every strong write that was acknowledged before {cut.At:yyyy-MM-dd HH:mm:ss.fff} UTC, and no half of a "
@@ -35,7 +37,7 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
         if ((await logs.ReadAsync(new(0), stop).ConfigureAwait(false)).Incarnation != cut.Incarnation)
             throw new ConflictException(
                 $"site {store.Site} is not the far site, or its store has lost its data: nothing was changed. "
-                + "'client far status' names the far site.");
+                + "'activeactive far status' names the far site.");
     }
 
     /// <summary>Another arbiter would show no silo of the city running.</summary>
@@ -156,7 +158,7 @@ internal sealed class FarCommands(CommonOptions common, Func<ParseResult, Owners
 
             await back.FinishAsync(state, [.. sites.Select(set => set.Site)], stop).ConfigureAwait(false);
             return Show(lost, $"within seconds the city serves strong state, and site {state.Authority.Site} follows it again. "
-                + "Then 'client ownership move --back' gives each group to the site that it prefers");
+                + "Then 'activeactive ownership move --back' gives each group to the site that it prefers");
 
             int Show(LostWritesFile.Summary? listed, string text)
             {

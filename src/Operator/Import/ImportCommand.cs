@@ -39,14 +39,14 @@ internal sealed class ImportCommand(CommonOptions common)
     private readonly Option<bool> _complete = new("--complete")
     { Description = "with --keys: no other grain of this type has old data, so new ones need no other site from now on" };
 
-    public void AddTo(Command root)
+    public Command Build()
     {
         var command = new Command(
             "import", "Import all grains of a type from their former Orleans storage (ImportFrom). Both sites must be running. Each grain "
                 + "imports once, so it is safe to interrupt and rerun. Exits 1 if any grain was not imported.")
         { _grain, _silos, _keys, _rest, _without, _complete };
         command.SetAction(RunAsync);
-        root.Subcommands.Add(command);
+        return command;
     }
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken stop)

@@ -33,7 +33,7 @@ internal sealed class DecidingArbiter(PatientArbiter arbiter) : IArbiter, IDispo
         if (!mark.IsAvailable) return mark;
         if (Authority.In(mark.Entries[0]) is { IsAtReplacedArbiter: true } replaced)
             throw new ConflictException(
-                $"site {replaced.Site} was promoted: name its arbiter with --arbiter, or run 'operator far return'.");
+                $"site {replaced.Site} was promoted: name its arbiter with --arbiter, or run 'activeactive far return'.");
         if (mark.Entries[1].Exists && Authority.In(mark.Entries[0]).State == AuthorityState.City)
             throw new ConflictException(Installations.FarAsCity);
         _isChecked = true;

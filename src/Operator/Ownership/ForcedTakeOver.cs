@@ -76,7 +76,7 @@ public sealed class ForcedTakeOver(OwnershipRegister register, TimeSpan leaseSpa
         if (!seen.Exists)
             throw new AdminException(
                 ErrorSlugs.Conflict, CallOutcome.NotApplied,
-                $"{holder} holds the group and has no session: the records are damaged; see 'operator repair'.");
+                $"{holder} holds the group and has no session: the records are damaged; see 'activeactive repair-arbiter'.");
         if (OwnershipRecords.DecodeSession(seen.Value.Span) is var session && (session.IsTombstone || session.Nonce != holder.Nonce))
             return seen;
         await Task.Delay(leaseSpan, time, cancellationToken).ConfigureAwait(false);

@@ -47,7 +47,7 @@ public sealed class OwnershipRegister(IArbiter arbiter)
                     ErrorSlugs.ArbiterUnreachable, CallOutcome.NotApplied, $"the arbiter does not answer: {commit.Reason}"),
             _ => throw new AdminException(
                 ErrorSlugs.OutcomeUnknown, CallOutcome.Unknown,
-                $"the outcome at the arbiter is unknown ({commit.Reason}); check with 'operator show' before retrying."),
+                $"the outcome at the arbiter is unknown ({commit.Reason}); check with 'activeactive show' before retrying."),
         };
     }
 

@@ -63,7 +63,8 @@ internal sealed class SpreadCommand(CommonOptions common, Func<ParseResult, Owne
             if ((silence ?? ProgressOf(layout)) is var progress && progress != told) screen.Line(told = progress);
             await Task.Delay(LookEvery, TimeProvider.System, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stop.IsCancellationRequested)
-                throw new OutcomeUnknownException("interrupted. The silos go on: 'operator spread' without --over shows how far they are.");
+                throw new OutcomeUnknownException(
+                    "interrupted. The silos go on: 'activeactive spread' without --over shows how far they are.");
             try
             {
                 (layout, silence) = (await record.ReadAsync().ConfigureAwait(false) ?? layout, null);

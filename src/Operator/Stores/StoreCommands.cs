@@ -15,11 +15,7 @@ namespace ActiveActive.Operator.Stores;
 /// <param name="lease">The longest that any silo has.</param>
 internal sealed class StoreCommands(CommonOptions common, Func<ParseResult, OwnershipAccess> access, Func<ParseResult, TimeSpan> lease)
 {
-    public void AddTo(Command root)
-    {
-        root.Subcommands.Add(Move());
-        root.Subcommands.Add(Schema());
-    }
+    public Command[] Build() => [Move(), Schema()];
 
     private Command Move()
     {

@@ -117,8 +117,8 @@ internal sealed class StoreMove(SiteId site, SiteStore from, IArbiter arbiter, T
                 copies.Add(new(member.Site, life));
         if (groups.Count(group => !copies.Overlaps(group.Record.InSync)) is > 0 and var alone)
             throw new ConflictException(
-                $"no running site has all writes of {alone} groups of strong state: start both sites, wait until 'operator show' has them "
-                + $"in sync, and stop only site {site}. A single site moves by backup and restore.");
+                $"no running site has all writes of {alone} groups of strong state: start both sites, wait until 'activeactive show' "
+                + $"has them in sync, and stop only site {site}. A single site moves by backup and restore.");
     }
 
     /// <summary>The first silo on a new store records another incarnation.</summary>

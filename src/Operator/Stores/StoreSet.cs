@@ -47,7 +47,7 @@ internal sealed record StoreSet(SiteId Site, IReadOnlyDictionary<int, string> Co
 
     /// <exception cref="ConflictException">Data is on its way between them.</exception>
     public StoreSet RequireAtRest() => Layout?.Move is not { } move ? this : throw new ConflictException(
-        $"site {Site} is moving {move}: wait until 'operator spread' has finished.");
+        $"site {Site} is moving {move}: wait until 'activeactive spread' has finished.");
 
     /// <summary>Spreads a site that has no groups yet over all these stores. Partitions that are in use move once its silos run.</summary>
     /// <returns>As <see cref="ReadAsync"/>.</returns>

@@ -70,7 +70,7 @@ public sealed class SiteListTests
         await b.Operator().RegisterSiteAsync(a.Id, "kim", "open again");
         await b.InSyncAsync("abc");
 
-        Assert.Contains("'client ownership move'", owning.Message, StringComparison.Ordinal);
+        Assert.Contains("'activeactive ownership move'", owning.Message, StringComparison.Ordinal);
     }
 
     [Fact]

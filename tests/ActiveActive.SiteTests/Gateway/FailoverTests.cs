@@ -28,7 +28,7 @@ public sealed class FailoverTests(ShopGateway shop)
         var answer = await Answer.SendAsync(shop.Running.Admin, method, $"/admin/failover{path}", body);
 
         Assert.Equal((status, field), (answer.Status, answer.Text("field")));
-        if (status == 409) Assert.Contains("client failover", answer.Text("detail"), StringComparison.Ordinal);
+        if (status == 409) Assert.Contains("activeactive failover", answer.Text("detail"), StringComparison.Ordinal);
         Assert.Same(FailoverPolicy.Off, shop.Running.Traffic.Policy.Failover);
     }
 
@@ -41,7 +41,7 @@ public sealed class FailoverTests(ShopGateway shop)
 
         Assert.Equal((2, "usage: specify what to set, for example --mode assisted."), await RunAsync("set"));
         Assert.Equal(
-            (1, "conflict: fail-over is off: turn it on first, with client failover set --mode manual."), await RunAsync("to", "b"));
+            (1, "conflict: fail-over is off: turn it on first, with activeactive failover set --mode manual."), await RunAsync("to", "b"));
         Assert.Equal(0, (await RunAsync("set", "--mode", "manual", "--back-after", "5s", "--share", "50,100")).Code);
         Assert.Equal(0, (await RunAsync()).Code);
         Assert.Equal(0, (await RunAsync("to", "b")).Code);

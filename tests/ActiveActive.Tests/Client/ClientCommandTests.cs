@@ -76,7 +76,7 @@ public sealed class ClientCommandTests : ClientTests
         var (code, _, error) = await RunAsync("shop", "browse", "--world", Path.Combine(Folder, "none"));
 
         Assert.Equal(2, code);
-        Assert.Contains("dotnet run -c Release --project src/LocalWorld", error, StringComparison.Ordinal);
+        Assert.Contains("start one with 'activeactive'", error, StringComparison.Ordinal);
         Assert.Single(error.Trim().Split('\n'));
     }
 

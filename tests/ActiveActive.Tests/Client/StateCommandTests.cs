@@ -46,7 +46,7 @@ public sealed class StateCommandTests : ClientTests
     [InlineData(true, 0, null, "no strong write would be lost")]
     [InlineData(true, 8, null, "at most 8 strong writes would be lost, all of the last 0.5 s")]
     [InlineData(false, 8, null, "the owners that answer know of 8")]
-    [InlineData(false, 0, "no link", "how many there are is not known\nif the city is lost: operator far promote c")]
+    [InlineData(false, 0, "no link", "how many there are is not known\nif the city is lost: activeactive far promote c")]
     public void FarStatus_Described_GivesANumberOnlyIfOneIsKnown(bool isComplete, long lost, string? trouble, string end)
     {
         var far = new FarSiteReport("c") { BehindMs = 300, LostWrites = lost, LostMs = 500, IsComplete = isComplete, Trouble = trouble };

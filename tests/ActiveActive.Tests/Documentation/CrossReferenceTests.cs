@@ -9,7 +9,8 @@ public sealed partial class CrossReferenceTests
     [Fact]
     public void Links_OfAllPages_LeadToAFileAndAHeading()
     {
-        var links = (from page in Manual.Files("*.md", "docs", "src", "tests", "deploy").Concat(["README.md", "AGENTS.md"])
+        var inRoot = Directory.GetFiles(Repository.Root, "*.md").Select(file => Path.GetFileName(file));
+        var links = (from page in Manual.Files("*.md", "docs", "src", "tests", "deploy", "samples").Concat(inRoot)
                      from link in Link().Matches(Prose(page))
                      select (Page: page, Target: link.Groups[1].Value)).ToArray();
 

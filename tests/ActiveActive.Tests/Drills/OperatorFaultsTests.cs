@@ -88,7 +88,7 @@ public sealed class OperatorFaultsTests : HttpMessageHandler
 
         Assert.False(await leaving);
         Assert.Equal(["begin cut link:b-a 600", "end cut link:b-a 600"], Told);
-        Assert.Contains("client drill abort --fault-command", _said.ToString(), StringComparison.Ordinal);
+        Assert.Contains("activeactive drill abort --fault-command", _said.ToString(), StringComparison.Ordinal);
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -95,7 +95,7 @@ public sealed class DoctorTests
 
         var finding = Assert.Single(Diagnosis.Of(found));
 
-        Assert.Equal((Now.AddMinutes(-3), "it ends automatically, or with: client heal f1"), (finding.Since, finding.Remedy));
+        Assert.Equal((Now.AddMinutes(-3), "it ends automatically, or with: activeactive heal f1"), (finding.Since, finding.Remedy));
         Assert.Equal(["hub-a is paused", "site a cannot send its writes: 7 writes would be lost if a died now"], finding.Follows);
     }
 
@@ -137,7 +137,7 @@ public sealed class DoctorTests
         });
 
         Assert.Equal(["site b seems to be lost: nobody hears it", "no gateway reaches site b"], findings.Select(f => f.What));
-        Assert.Equal("fail over to the other sites: client failover approve", findings[0].Remedy);
+        Assert.Equal("fail over to the other sites: activeactive failover approve", findings[0].Remedy);
     }
 
     /// <summary>An installation without strong or without replicated state lacks nothing.</summary>
@@ -246,7 +246,7 @@ public sealed class DoctorTests
         });
 
         Assert.Equal(["no gateway reaches site b", "b-1 is down (given up: ended 9 times)"], findings.Select(f => f.What));
-        Assert.Equal((Now.AddMinutes(-5), "fix the error in its log (logs/b-1.log), then: client start b-1"),
+        Assert.Equal((Now.AddMinutes(-5), "fix the error in its log (logs/b-1.log), then: activeactive start b-1"),
             (findings[1].Since, findings[1].Remedy));
         Assert.Equal(["no space left"], findings[1].LastWords);
     }

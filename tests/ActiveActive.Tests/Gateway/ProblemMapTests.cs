@@ -60,7 +60,7 @@ public sealed class ProblemMapTests
 
     public static TheoryData<Exception, string> Mendable => new()
     {
-        { new FormatException("bytes"), "client verify" },
+        { new FormatException("bytes"), "activeactive verify" },
         { new Orleans.Serialization.CodecNotFoundException("type"), "same version" },
         { new TypeLoadException("no such alias"), "same version" },
         { new IOException("disk full"), "Free up disk space" },

@@ -17,6 +17,8 @@ public sealed class ToolCommandTests
 {
     private static CommonOptions Common => new(TextWriter.Null, TextWriter.Null, _ => null);
 
+    private static RootCommand Tree => ToolProgram.AddRemote(ToolProgram.DefineLocal(TextWriter.Null), Common);
+
     [Fact]
     public async Task Help_HasEveryCommandOnce_InAGroup()
     {
@@ -25,16 +27,20 @@ public sealed class ToolCommandTests
         Assert.Equal(0, code);
         Assert.DoesNotContain(ToolHelp.Ungrouped, help, StringComparison.Ordinal);
         Assert.Contains("--silos", help, StringComparison.Ordinal);
-        var local = ToolProgram.DefineLocal(TextWriter.Null);
-        Command[] others = [.. ClientProgram.Define(Common).Subcommands, .. RunByTool.Define(Common).Subcommands];
-        Assert.Empty(local.Subcommands.Select(command => command.Name).Intersect(others.Select(command => command.Name)));
-        Assert.Equal(OperatorProgram.Define(Common).Subcommands.Count, RunByTool.Define(Common).Subcommands.Count);
-        foreach (var same in others.Concat(local.Subcommands.Where(command => !command.Hidden)).GroupBy(command => command.Name))
-        {
-            if (same.Count() > 1) Assert.All(same, group => Assert.True(group.Subcommands.Count > 0, $"two programs have '{same.Key}'"));
-            var names = same.Count() == 1 ? [same.Key] : same.SelectMany(group => group.Subcommands).Select(c => $"{same.Key} {c.Name}");
-            Assert.All(names, name => Assert.True(Regex.Count(help, $"(?m)^  {name} +[A-Z]") == 1, $"the help must list '{name}' once"));
-        }
+        Assert.All(
+            Tree.Subcommands.Where(command => !command.Hidden),
+            command => Assert.True(Regex.Count(help, $"(?m)^  {command.Name} +[A-Z]") == 1, $"the help must list '{command.Name}' once"));
+    }
+
+    [Fact]
+    public void Tree_HasEveryCommandOfBothPrograms_WithTheSameOptionsEachOnce()
+    {
+        var inTool = Leaves(Tree).ToList();
+
+        Assert.All(
+            Leaves(ClientProgram.Define(Common)).Concat(Leaves(OperatorProgram.Define(Common))),
+            leaf => Assert.Equal(leaf.Options, Assert.Single(inTool, other => other.Name == leaf.Name).Options));
+        Assert.All(inTool, leaf => Assert.Distinct(leaf.Options));
     }
 
     /// <summary>That script gives what it does not know to the client.</summary>
@@ -45,14 +51,14 @@ public sealed class ToolCommandTests
         var ofClient = ClientProgram.Define(Common).Subcommands.Select(command => command.Name).ToHashSet();
 
         Assert.All(
-            RunByTool.Define(Common).Subcommands.SelectMany(command => ofClient.Contains(command.Name)
+            OperatorProgram.Define(Common).Subcommands.SelectMany(command => ofClient.Contains(command.Name)
                 ? command.Subcommands.Select(below => $"'{command.Name} {below.Name}'") : [$"'{command.Name} '*"]),
             pattern => Assert.Contains(pattern, script, StringComparison.Ordinal));
     }
 
     [Fact]
     public void Help_ACommandIsInNoGroup_ListsItLast() => Assert.Contains(
-        $"{ToolHelp.Ungrouped}:\n  novel ", ToolHelp.Of([new("novel", "New."), new("status", "Old.")], new RootCommand()),
+        $"{ToolHelp.Ungrouped}:\n  novel ", ToolHelp.Of([new Command("novel", "New."), new Command("status", "Old.")]),
         StringComparison.Ordinal);
 
     [Theory]
@@ -61,19 +67,20 @@ public sealed class ToolCommandTests
     [InlineData("--store a=localhost backup check --help", 0, "activeactive backup check <FILE>")]
     [InlineData("far status --help", 0, "activeactive far status")]
     [InlineData("far --json promote --help", 0, "activeactive far promote <SITE>")]
-    [InlineData("far --help", 0, "far return")]
-    [InlineData("far", 2, "far status")]
+    [InlineData("far --help", 0, "return")]
+    [InlineData("far", 2, "Run 'activeactive far --help'")]
+    [InlineData("--silos 1 --help", 0, "Rehearse failures")]
     [InlineData("repair --help", 0, "mend the differences")]
     [InlineData("repair-arbiter", 2, "Run 'activeactive repair-arbiter --help'")]
     [InlineData("operator repair --help", 0, "lost power")]
-    [InlineData("client drain", 2, "Run 'activeactive drain --help'")]
+    [InlineData("client drain", 2, "Run 'activeactive client drain --help'")]
     [InlineData("traffic", 2, "Run 'activeactive traffic --help'")]
     [InlineData("status", 2, "start one with 'activeactive',")]
     [InlineData("schema", 0, "CREATE ")]
     [InlineData("stauts", 2, "did you mean status?")]
     [InlineData("--silos 1 bakup", 2, "did you mean backup?")]
     [InlineData("promote", 2, "did you mean far promote?")]
-    [InlineData("far promot", 2, "did you mean far promote?")]
+    [InlineData("far promot", 2, "did you mean promote?")]
     [InlineData("--silso 1", 1, "did you mean --silos?")]
     [InlineData("--data status --silos 0", 1, "--silos must be")]
     [InlineData("check", 1, "Run 'activeactive check --help'")]
@@ -124,12 +131,30 @@ public sealed class ToolCommandTests
     }
 
     [Theory]
-    [InlineData("see 'operator repair', or run 'client repair'", "see 'activeactive repair-arbiter', or run 'activeactive repair'")]
-    [InlineData("do: client traffic shift (client drill report 1)", "do: activeactive traffic shift (activeactive drill report 1)")]
-    [InlineData("if the city is lost: operator far promote c", "if the city is lost: activeactive far promote c")]
-    [InlineData("failed: client closed it (operator lena)", null)]
-    [InlineData("""{ "remedy": "run 'client repair'" }""", null)]
-    public void Advice_InTheTool_NamesItsCommands(string text, string? expected) => Assert.Equal(expected ?? text, ToolSpelling.Of(text));
+    [InlineData("client", "drain", "Run 'client drain --help'")]
+    [InlineData("client", "--spell-as-tool drain", "Run 'activeactive drain --help'")]
+    [InlineData("operator", "repair", "'--reason' is required")]
+    [InlineData("operator", "--store a=localhost --spell-as-tool repair", "Run 'activeactive repair-arbiter --help'")]
+    public async Task ReleasedPrograms_AsScriptsCallThem_ReachTheirCommands(string program, string line, string told)
+    {
+        using var error = new StringWriter();
+        var stop = TestContext.Current.CancellationToken;
+
+        var code = program == "client"
+            ? await ClientProgram.RunAsync(line.Split(' '), TextWriter.Null, error, _ => null, stop)
+            : await OperatorProgram.RunAsync(line.Split(' '), TextWriter.Null, error, _ => null, stop);
+
+        Assert.Contains(told, error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(ClientProgram.Usage, code);
+    }
+
+    /// <summary>Each command that does something, with the names of its own options and of those that it inherits.</summary>
+    private static IEnumerable<(string Name, string[] Options)> Leaves(Command command, string name = "", Option[]? inherited = null)
+    {
+        Option[] options = [.. inherited ?? [], .. command.Options];
+        var below = command.Subcommands.SelectMany(c => Leaves(c, $"{name} {c.Name}", Array.FindAll(options, option => option.Recursive)));
+        return command.Action is null ? below : below.Append((name, [.. options.Select(option => option.Name).Order()]));
+    }
 
     private static ProcessStartInfo Describe(string line)
     {

@@ -148,7 +148,7 @@ public sealed class FailoverDecisionTests
         var held = Serving.Lose("an operator took its callers away", Begin, isHeld: true);
 
         Assert.Same(held, Next(Automatic, held, Well with { WholeFor = TimeSpan.FromDays(1) }));
-        Assert.Equal("an operator gives its callers back: client failover back", FailoverDecision.Waits(Automatic, held, Well));
+        Assert.Equal("an operator gives its callers back: activeactive failover back", FailoverDecision.Waits(Automatic, held, Well));
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class DamagedCellTests
             () => GrainOf(world["a-1"], key).AddAsync(1, default).WaitAsync(Limit));
 
         Assert.Equal(CallOutcome.NotApplied, refused.Outcome);
-        Assert.Contains($"client ownership move b --group {group.Value}", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"activeactive ownership move b --group {group.Value}", refused.Message, StringComparison.Ordinal);
         await MoveAsync(B);
         Assert.Equal(5, await GrainOf(world["b-1"], key).GetAsync().WaitAsync(Limit));
 

@@ -100,7 +100,7 @@ public sealed class BackupStoreTests : IAsyncLifetime
         await Assert.ThrowsAsync<OperationCanceledException>(() => RestoreAsync(_garnet, fresh, most: 2));
 
         var refused = await Assert.ThrowsAsync<StoreException>(() => ConnectAsync(_garnet));
-        Assert.Contains("is not finished: run 'operator restore' again", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("is not finished: run 'activeactive restore' again", refused.Message, StringComparison.Ordinal);
         Assert.Empty(await RecordsAsync(fresh));
         await RestoreAsync(_garnet, fresh);
         await using (await ConnectAsync(_garnet)) Assert.Equal(Groups, (await RecordsAsync(fresh)).Count);

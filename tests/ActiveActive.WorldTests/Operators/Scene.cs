@@ -38,7 +38,7 @@ internal sealed record Scene(OperatedSites World, string[] Line, Func<Task> GoOn
             "export" => new(
                 world, ["export", "--partial", .. SilosOf(world)], () => world.OperateAsync(["export", "--cancel", .. SilosOf(world)])),
             "restore" => await RestoreAsync(world, file),
-            "repair" => Stopped(await world.StopAsync(), ["repair", "--reason", "power", .. world.With("ab")]),
+            "repair-arbiter" => Stopped(await world.StopAsync(), ["repair", "--reason", "power", .. world.With("ab")]),
             "take-over" => Stopped("ab", await TakeOverAsync(world)),
             "move-store" => await MoveAsync(world),
             "far promote" or "far return" => await FarAsync(world, isPromoted: command == "far return"),

@@ -16,7 +16,7 @@ public sealed class PostgresAsRentedTests() : StoreServerTests(new PostgresProce
     {
         await Postgres.ExecuteAsync("CREATE ROLE \"app\"\"; --\" LOGIN PASSWORD 'p'");
         var address = $"postgres://app%22%3B%20--:p@127.0.0.1:{Postgres.Port}/rented?connect_timeout=30";
-        Assert.Contains("operator schema --for", await RefusalAsync(address), StringComparison.Ordinal);
+        Assert.Contains("activeactive schema --for", await RefusalAsync(address), StringComparison.Ordinal);
 
         using var script = new StringWriter();
         await OperatorProgram.RunAsync(["schema", "--service-id", "test", "--for", "app\"; --"], script, script, _ => null, default);

@@ -116,7 +116,7 @@ public sealed class PostgresViewTableTests(SharedPostgres postgres) : StoreServe
         var refused = await Assert.ThrowsAsync<StoreException>(() => ConnectAsync(";Username=other;Password=p"));
         await using var store = await ConnectAsync();
 
-        Assert.Contains("operator schema --from 1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("activeactive schema --from 1", refused.Message, StringComparison.Ordinal);
         Assert.Equal(1, await RunRoundAsync(new PostgresView(store, Cells)));
         await SqlAsync("UPDATE aa.format SET version = version + 1");
         await store.ReadmitAsync(default);

@@ -14,7 +14,7 @@ public sealed partial class ReadmeTests(EmbeddedWorld world) : IClassFixture<Emb
     public async Task Readme_ItsCommands_WorkAsPrinted()
     {
         var lines = File.ReadLines(Path.Combine(Repository.Root, "README.md"))
-            .Where(l => l.StartsWith("./client ", StringComparison.Ordinal)).ToArray();
+            .Where(l => l.StartsWith("./activeactive ", StringComparison.Ordinal)).ToArray();
         Assert.NotEmpty(lines);
         foreach (var line in lines)
         {

@@ -247,7 +247,7 @@ internal sealed partial class GroupHandOvers(
     }
 
     private ConflictException Impossible(GroupId group, SiteId to) => new(engine.Reports.IsFar(to)
-        ? $"site {to} is a far site, which owns strong state only after 'operator far promote'."
+        ? $"site {to} is a far site, which owns strong state only after 'activeactive far promote'."
         : engine.IsArbiterAway ? $"group {group} cannot move while the arbiter is away: bring that back first."
         : $"group {group} cannot go to site {to} now: it is not served here, the site's store is not in its in-sync set, or no live silo "
             + "is known there.");

@@ -89,5 +89,5 @@ internal sealed class GroupTransfer(
     private async Task<GroupRecord> ReadAsync(GroupId group, CancellationToken cancellationToken) =>
         (await arbiter.ReadAsync([OwnershipKeys.Group(group)], cancellationToken).ConfigureAwait(false)).RequireEntries()
             is [{ Exists: true } entry] ? OwnershipRecords.DecodeGroup(entry.Value.Span)
-            : throw new ConflictException("the groups of strong state have not been created: run 'operator create'.");
+            : throw new ConflictException("the groups of strong state have not been created: run 'activeactive create'.");
 }

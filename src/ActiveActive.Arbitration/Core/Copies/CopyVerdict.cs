@@ -16,7 +16,7 @@ internal sealed record CopyVerdict(IReadOnlyList<SiteId> Good, string How)
         var clear = Array.Find(best, copy => 2 * best.Count(copy.IsSameAs) > best.Length);
         var good = clear ?? copies.FirstOrDefault(copy => copy.Site == keep && copy.Form != CopyForm.Unreadable);
         if (good is null)
-            return new([], "it is unclear which copy is good: 'client repair' shows them, and with --keep SITE you choose");
+            return new([], "it is unclear which copy is good: 'activeactive repair' shows them, and with --keep SITE you choose");
         string[] faults = [.. copies.Where(copy => !copy.IsSameAs(good) || copy.Place != good.Place).Select(copy => $"site {copy.Site} " + (
             copy.Form == CopyForm.Absent ? "lacks it" : copy.Place < good.Place ? "has an older version"
                 : clear is null ? "has another value" : "has damaged it"))];

@@ -61,8 +61,8 @@ public static class OwnershipOperations
         if (!session.NoticesFenceAt(store.Site))
             throw new InvalidOperationException(
                 $"{holder} may be serving without the arbiter, and would not notice a takeover by site {store.Site}, which it knows as "
-                + $"removed or far. Stop the silos of site {holder.Site}, then run 'operator repair --without {holder.Site}', or for a far "
-                + "site 'operator far promote'.");
+                + $"removed or far. Stop the silos of site {holder.Site}, then run 'activeactive repair-arbiter "
+                + $"--without {holder.Site}', or for a far site 'activeactive far promote'.");
         return session.Nonce != holder.Nonce || session.IsTombstone
             ? transaction.Expect(holderSession.Key, holderSession.Revision)
             : transaction.Put(holderSession.Key, holderSession.Revision, OwnershipRecords.Encode(session with { IsTombstone = true }));

@@ -22,7 +22,7 @@ public sealed partial class SiloOwnership
         if (!_stores.CanServe(record))
             return $"the store of its site, {_stores.MemberFor(record)}, is not in the in-sync set [{string.Join(' ', record.InSync)}]";
         if (LeavesToOthers(record))
-            return IsFar(_self.Site) ? "its site is far" : $"its site was removed: 'client sites register {_self.Site}' undoes that";
+            return IsFar(_self.Site) ? "its site is far" : $"its site was removed: 'activeactive sites register {_self.Site}' undoes that";
         if (record.Holder is { } holder && !MayTakeFrom(holder.Site))
             return $"it belongs to site {holder.Site}, whose groups are taken over only when an operator or the failover policy says so";
         if (record.Holder is { } silent && HolderSession(group) is { } session && IsStalled(session, now))

@@ -54,7 +54,7 @@ internal sealed class InstallationView
     {
         if (label.Installation is { } id && Installation is null && Groups == 0)
             return $"the store that was given as {name} belongs to installation {id}, and the arbiter to none: check the arbiter's address "
-                + "and prefix. If it is an arbiter that lost its memory, restore its data and run 'operator repair'.";
+                + "and prefix. If it is an arbiter that lost its memory, restore its data and run 'activeactive repair-arbiter'.";
         var named = label.Name ?? (MarkOf(name) == mark ? name : NameOf(mark));
         return new StoreLabel(name, Installation?.Id).Refuse(label with { Name = named });
     }
@@ -68,7 +68,8 @@ internal sealed class InstallationView
             || mark == recorded.Replaced?.Incarnation || (label.Installation is null && Installation is null))
             ? null
             : $"the store that was given as {name} has strong state ({mark}) that the arbiter does not know ({MarkOf(name) ?? "none"}): "
-                + "check the addresses of both. If it is an arbiter that lost its memory, restore its data and run 'operator repair'.";
+                + "check the addresses of both. If it is an arbiter that lost its memory, restore its data and run "
+                + "'activeactive repair-arbiter'.";
     }
 
     /// <summary>For the city's arbiter: why another is not that of its far site.</summary>

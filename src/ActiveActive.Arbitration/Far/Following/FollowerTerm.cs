@@ -169,7 +169,7 @@ internal sealed class FollowerTerm
             throw new ConflictException($"the city's arbiter has {groups.Length} groups, and Strong:Groups is {parts.Groups}.");
         if (groups.Count(group => group.InSync.Any(member => member.Site == parts.Site)) is > 0 and var own)
             throw new ConflictException(
-                $"site {parts.Site} is still in the in-sync sets of {own} groups. If it owns some, run 'client ownership move'.");
+                $"site {parts.Site} is still in the in-sync sets of {own} groups. If it owns some, run 'activeactive ownership move'.");
         // Otherwise a cut could reach the far arbiter before the rule by which it is grouped (S32).
         if (RecordedAffinity.In(listing).Text is null) throw new ConflictException("no silo of the city has held a group yet.");
         return listing.Any(entry => entry.Key == OwnershipKeys.FormatTwo) ? groups.Max(group => group.Epoch)

@@ -26,7 +26,7 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
         {
             AuthorityState.City when state.Authority.Generation > 0 => null,
             AuthorityState.City => throw new ConflictException("the far site is not promoted: the city's arbiter decides."),
-            AuthorityState.Promoting => throw new ConflictException("the promotion is not finished: run 'operator far promote' again."),
+            AuthorityState.Promoting => throw new ConflictException("the promotion is not finished: run 'activeactive far promote' again."),
             _ => state,
         };
     }
@@ -87,7 +87,7 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
         var listed = new SiteChanges((await arbiters.Far.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing);
         return sites.Where(site => listed.Sites?.Includes(site) != true).ToArray() is not [var other, ..] ? listed
             : throw new ConflictException(listed.Sites?.Removed.Contains(other) == true
-                ? $"site {other} was removed, and gets no copy: run 'client sites register {other}' first, or add --without {other}."
+                ? $"site {other} was removed, and gets no copy: run 'activeactive sites register {other}' first, or add --without {other}."
                 : $"no silo of site {other} has run: check the names in --store, or start it.");
     }
 
@@ -104,7 +104,8 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
     {
         if ((await arbiters.Far.RequireEntryAsync(OwnershipKeys.Authority, cancellationToken).ConfigureAwait(false))
             .Revision != state.AuthorityAt)
-            throw new ConflictException("somebody else has finished the return, or promoted the far site again: see 'client far status'.");
+            throw new ConflictException(
+                "somebody else has finished the return, or promoted the far site again: see 'activeactive far status'.");
     }
 
     private async Task WhenRefilledAsync(IReadOnlyCollection<SiteId> sites, CancellationToken cancellationToken)
@@ -135,7 +136,7 @@ internal sealed class CityReturn(ArbiterPair arbiters, TimeSpan leaseSpan, Actio
             if (OwnershipRepair.IsClosed(record))
             {
                 if (atCity.Exists && OwnershipRecords.DecodeGroup(atCity.Value.Span).Epoch == record.Epoch) return;
-                throw new ConflictException($"{key} is closed at the far arbiter: finish 'operator repair' there.");
+                throw new ConflictException($"{key} is closed at the far arbiter: finish 'activeactive repair-arbiter' there.");
             }
 
             InSyncMember[] near = [.. record.InSync.Where(member => member.Site.Value != state.Authority.Site)];

@@ -34,7 +34,7 @@ internal sealed class FarPromotion(IArbiter far, SiteId site, TimeSpan leaseSpan
             throw new ConflictException($"site {site} is not the far site: that is {other.Split('/')[0]}. Nothing was changed.");
         if (state.Authority.State == AuthorityState.Returning && !CityReturn.HasEverything(site, view.Listing))
             throw new ConflictException(
-                $"the city is getting strong state back, and site {site} lacks some of it: finish that with 'operator far return'.");
+                $"the city is getting strong state back, and site {site} lacks some of it: finish that with 'activeactive far return'.");
         return state.Cut is { Groups.Count: > 0 } ? state : throw new ConflictException(
             "this arbiter knows no consistent copy of strong state: the far site was never filled, or this is not its arbiter. "
             + "Wait for the city, or restore a backup.");

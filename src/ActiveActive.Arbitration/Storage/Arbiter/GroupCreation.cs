@@ -67,7 +67,7 @@ public sealed class GroupCreation(
         async store => new InSyncMember(store.Key, await store.Value([group], cancellationToken).ConfigureAwait(false)
             ?? throw new ConflictException(
                 $"the store of site {store.Key} has strong state of groups the arbiter does not know. That is an arbiter that lost its "
-                + "memory, not a new installation: restore the arbiter's data and run 'operator repair'."))));
+                + "memory, not a new installation: restore the arbiter's data and run 'activeactive repair-arbiter'."))));
 
     private async Task<HashSet<GroupId>> PresentAsync(CancellationToken cancellationToken)
     {

@@ -258,12 +258,13 @@ public sealed class StrongBackup
             var record = OwnershipRecords.DecodeGroup(entry.Value.Span);
             var member = record.InSync.FirstOrDefault(m => m.Site == site) ?? throw new ConflictException(
                 $"the store of site {site} lacks writes of group {group}: use that of site {record.InSync[0].Site}, or wait until "
-                + $"'operator show' has {site} in sync.");
+                + $"'activeactive show' has {site} in sync.");
             sets.Add(group.Value, new GroupSet(member.StoreIncarnation, record.InSyncVersion, record.Epoch));
         }
 
         return sets.Count > 0 && sets.Keys.Last() == sets.Count - 1
-            ? [.. sets.Values] : throw new ConflictException("the arbiter does not know all groups of strong state: see 'operator show'.");
+            ? [.. sets.Values]
+            : throw new ConflictException("the arbiter does not know all groups of strong state: see 'activeactive show'.");
     }
 
     private ConflictException TooFast(string how) => new(

@@ -164,7 +164,8 @@ internal sealed partial class CopyComparison(IStateHost engine, HeldGroup held, 
         else
             open.Enqueue(new(
                 held.Group.Value, name,
-                $"{verdict.How}, and its grain is using that: run 'client ownership move {good.Site} --group {held.Group.Value}' first"));
+                $"{verdict.How}, and its grain is using that: "
+                + $"run 'activeactive ownership move {good.Site} --group {held.Group.Value}' first"));
     }
 
     /// <summary>Each store makes its own batches of results, so one that a page lacks is looked up before it counts as missing.</summary>

@@ -64,7 +64,8 @@ internal sealed partial class ExportPause(ILogger logger)
         if (Known is { Stage: ExportStage.Closed } known)
             throw new SiteUnavailableException(known == Unknown
                 ? "this silo has reached neither its store nor the arbiter since it started. Nothing was changed."
-                : "the application is paused for 'operator export'. Nothing was changed. 'operator export --cancel' lets it run again.");
+                : "the application is paused for 'activeactive export'. Nothing was changed. "
+                    + "'activeactive export --cancel' lets it run again.");
     }
 
     public static byte[] Encode(ExportStage stage) => Encoding.UTF8.GetBytes($"\"{stage}\"");
@@ -80,7 +81,7 @@ internal sealed partial class ExportPause(ILogger logger)
     private static PauseRecord RecordIn(ArbiterEntry? entry) =>
         entry is { Exists: true } ? new(Decode(entry.Value.Span), entry.Revision.Value) : new(ExportStage.Never, 0);
 
-    [LoggerMessage(90, LogLevel.Warning, "the application is paused for an export, until 'operator export --cancel'")]
+    [LoggerMessage(90, LogLevel.Warning, "the application is paused for an export, until 'activeactive export --cancel'")]
     private static partial void LogPaused(ILogger logger);
 
     [LoggerMessage(91, LogLevel.Information, "the export was cancelled, and the application runs again")]

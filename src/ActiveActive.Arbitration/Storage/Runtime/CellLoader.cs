@@ -50,7 +50,7 @@ internal sealed partial class CellLoader(IStateHost engine, ILogger logger)
         return new(
             $"the state {name} of group {group} cannot be read from the store of site {engine.Site}: {error.Message} "
             + (other is { } site
-                ? $"Site {site} has a copy of its own: 'client ownership move {site} --group {group.Value}' "
+                ? $"Site {site} has a copy of its own: 'activeactive ownership move {site} --group {group.Value}' "
                 + $"hands the group over to it." : "No other site has a copy: restore the store from a backup."));
     }
 

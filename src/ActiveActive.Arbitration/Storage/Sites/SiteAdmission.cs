@@ -32,7 +32,7 @@ internal sealed partial class SiteAdmission(IOwnership engine, IArbiter arbiter,
             if (listed.FindUnknown(engine.Options.Sites) is { } unknown)
                 throw new StrongStateSetupException(
                     $"site {unknown} has a copy of strong state, and this silo does not know it: set SiteLink:Peers:{unknown} and "
-                    + $"Replication:Hubs:{unknown}. To go on without that site, run 'client sites remove {unknown}' first.");
+                    + $"Replication:Hubs:{unknown}. To go on without that site, run 'activeactive sites remove {unknown}' first.");
             if (listed.Sites?.Removed.Contains(engine.Site) == true) LogRemoved(logger, engine.Site);
             else if (await engine.Sites.FindRunningAsync(listed.Unaware(engine.Site), cancellationToken).ConfigureAwait(false)
                 is [_, ..] unaware)
@@ -113,7 +113,7 @@ internal sealed partial class SiteAdmission(IOwnership engine, IArbiter arbiter,
     }
 
     [LoggerMessage(EventId = 40, Level = LogLevel.Warning,
-        Message = "site {Site} was removed: it gets no copy of strong state until 'client sites register' is run for it")]
+        Message = "site {Site} was removed: it gets no copy of strong state until 'activeactive sites register' is run for it")]
     private static partial void LogRemoved(ILogger logger, SiteId site);
 
     [LoggerMessage(EventId = 41, Level = LogLevel.Information, Message = "the list of sites could not be checked: {Reason}")]

@@ -49,9 +49,10 @@ internal sealed class SiteList(IOwnership engine, IArbiter arbiter) : ISiteList
         if (listed.CountOnlyIn(site) is > 0 and var alone)
             throw new ConflictException(
                 $"only the store of site {site} has every write of {alone} groups of strong state. Wait until another site is in sync "
-                + "('client ownership show'). If that store is gone for good, give the groups to another with 'operator take-over'.");
+                + "('activeactive ownership show'). If that store is gone for good, give the groups to another with "
+                + "'activeactive take-over'.");
         if (await FindRunningAsync(listed.HoldersIn(site), CancellationToken.None).ConfigureAwait(false) is [_, ..])
-            throw new ConflictException($"site {site} owns groups of strong state: move them first with 'client ownership move'.");
+            throw new ConflictException($"site {site} owns groups of strong state: move them first with 'activeactive ownership move'.");
         var removal = OwnershipRecords.Encode(new SiteRemoval(by, reason, engine.Clock.GetUtcNow()));
         await ChangeAsync(site, mark => mark.Exists ? null : ArbiterTransaction.Empty.Put(mark.Key, mark.Revision, removal))
             .ConfigureAwait(false);

@@ -90,7 +90,7 @@ internal static class Diagnosis
         yield return new(
             Sign.Drill, "", $"the drill {run.Drill} of {run.By} runs: {done}",
             // A second abort would leave things as they are.
-            run.AbortedBy is null ? "it puts everything back by itself; to end it now: client drill abort"
+            run.AbortedBy is null ? "it puts everything back by itself; to end it now: activeactive drill abort"
                 : "it was aborted and puts everything back: wait")
         { Since = run.BeganAt, Acts = [.. run.Faults.SelectMany(fault => Acts(fault.Target, found.World))] };
     }
@@ -114,7 +114,7 @@ internal static class Diagnosis
     private static IEnumerable<Symptom> Injected(Examination found) => found.Faults.Where(f => f.State == "active").Select(
         f => new Symptom(
             Sign.Injected, "", $"a fault is injected: {f.Kind} {f.Target}, until {f.Until.ToLocalTime():HH:mm:ss}",
-            $"it ends automatically, or with: client heal {f.Id}")
+            $"it ends automatically, or with: activeactive heal {f.Id}")
         { Since = f.Since, Targets = [f.Target, .. f.Processes] });
 
     private static IEnumerable<Symptom> Sites(Examination found)
@@ -159,9 +159,9 @@ internal static class Diagnosis
         if (told is null && calls < FewLateCalls) return null;
         var (what, remedy) = told switch
         {
-            null => ($"answered {Count(calls, "call")} too late, which others took", "see how busy it is: client traffic show"),
+            null => ($"answered {Count(calls, "call")} too late, which others took", "see how busy it is: activeactive traffic show"),
             { Reason: "overloaded" } =>
-                ($"was overloaded for {Count(calls, "call")}, which others took", "add silos, or move traffic: client traffic shift"),
+                ($"was overloaded for {Count(calls, "call")}, which others took", "add silos, or move traffic: activeactive traffic shift"),
             _ => ($"is reachable but did not serve {Count(calls, "call")}, which others took: {told.Detail}",
                 "check its silos' logs and its store"),
         };
@@ -175,9 +175,11 @@ internal static class Diagnosis
         {
             var (sign, what, remedy) = site.Phase switch
             {
-                FailoverPhase.LossProposed => (Sign.Asked, "seems to be lost", "fail over to the other sites: client failover approve"),
-                FailoverPhase.ReturnProposed => (Sign.Asked, "has recovered but gets no callers yet", "fail back: client failover approve"),
-                FailoverPhase.Lost => (Sign.SiteLost, "was lost and gets no callers", "see what it waits for: client failover"),
+                FailoverPhase.LossProposed =>
+                    (Sign.Asked, "seems to be lost", "fail over to the other sites: activeactive failover approve"),
+                FailoverPhase.ReturnProposed =>
+                    (Sign.Asked, "has recovered but gets no callers yet", "fail back: activeactive failover approve"),
+                FailoverPhase.Lost => (Sign.SiteLost, "was lost and gets no callers", "see what it waits for: activeactive failover"),
                 _ => default,
             };
             if (what is not null) yield return new(sign, site.Site, $"site {site.Site} {what}: {site.Why}", remedy) { Since = site.Since };
@@ -194,7 +196,7 @@ internal static class Diagnosis
                     $"{peer.Peer} does not answer the other gateway: {peer.Error}", "check its log, and restart it")
                 { Process = peer.Peer };
         foreach (var site in found.Traffic?.Policy.Drained ?? [])
-            yield return new(Sign.Drained, site, $"site {site} is drained", $"to give it callers again: client undrain {site}")
+            yield return new(Sign.Drained, site, $"site {site} is drained", $"to give it callers again: activeactive undrain {site}")
             {
                 IsNote = true,
             };
@@ -246,7 +248,7 @@ internal static class Diagnosis
             LastWords = ended.LastWords,
             NeedsAHand = ended.IsGivenUp,
             Remedy = ended.IsGivenUp
-                ? $"fix the error in its log ({ended.Log}), then: client start {ended.Name}"
+                ? $"fix the error in its log ({ended.Log}), then: activeactive start {ended.Name}"
                 : $"it restarts automatically; its log is {ended.Log}",
         };
 

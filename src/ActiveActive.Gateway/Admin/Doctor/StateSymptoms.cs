@@ -20,8 +20,8 @@ internal static class StateSymptoms
                 Sign.GroupsUnowned, "",
                 $"{unowned} of {ownership.Groups.Count} groups of strong state have no live owner, and take no calls",
                 found.Traffic?.Policy.Failover is { Mode: FailoverMode.Manual or FailoverMode.Assisted }
-                    ? "if their site is lost, have another one take them over: client failover to"
-                    : "another silo takes them over within seconds; if not, see: client ownership show");
+                    ? "if their site is lost, have another one take them over: activeactive failover to"
+                    : "another silo takes them over within seconds; if not, see: activeactive ownership show");
         if (ownership.Groups.Select(g => g.FullState).OfType<string>().ToArray() is [var full, .. var others])
             yield return new(
                 Sign.StateFull, "",
@@ -43,14 +43,14 @@ internal static class StateSymptoms
         if (far is { IsPromoted: true })
             yield return new(
                 Sign.FarSitePromoted, far.Site, $"the far site {far.Site} was promoted, and its arbiter decides about strong state",
-                "once the city runs again: operator far return");
+                "once the city runs again: activeactive far return");
         else if (far is { BehindMs: null or > PatientMilliseconds })
             yield return new(
                 Sign.FarSiteBehind, far.Site,
                 $"the far site {far.Site} "
                 + (far.BehindMs is { } behind ? $"is {behind / 1000} s behind" : "is not known to have a consistent copy of strong state")
                 + (far.Trouble is { } why ? $": {why}" : ""),
-                "check the site link, and the far site's store and arbiter. If the city is lost: operator far promote");
+                "check the site link, and the far site's store and arbiter. If the city is lost: activeactive far promote");
     }
 
     private static IEnumerable<Symptom> Replicated(Examination found)
@@ -79,7 +79,7 @@ internal static class StateSymptoms
             if (report.Parked.Events > 0)
                 yield return new(
                     Sign.EventsParked, site, $"site {site} could not apply {Count(report.Parked.Events, "event")}, so the sites differ",
-                    "see why with: client replication parked, then retry: client replication replay");
+                    "see why with: activeactive replication parked, then retry: activeactive replication replay");
             if (report.SilentGrains.Count > 0)
                 yield return new(
                     Sign.GrainsSilent, site,

@@ -31,7 +31,7 @@ internal sealed class ClientFaults(DrillBoard board, TimeProvider time)
             if (time.GetElapsedTime(attended) > Unattended || time.GetElapsedTime(began) > Longest)
                 throw new OutcomeUnknownException(
                     $"no client has carried out {words}"
-                    + (verb == FaultProgram.End ? ": run 'client drill watch --fault-command PROGRAM'." : "."));
+                    + (verb == FaultProgram.End ? ": run 'activeactive drill watch --fault-command PROGRAM'." : "."));
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed partial class DrillDesk(
     /// <exception cref="NotFoundException">There is none.</exception>
     public async Task<DrillReport> ReportAsync(string id, CancellationToken stop) =>
         (await board.ReportsAsync(stop)).FirstOrDefault(r => id == "last" || r.Id == id)
-        ?? throw new NotFoundException($"there is no report of a drill '{id}'; 'client drill list' shows those that are kept.");
+        ?? throw new NotFoundException($"there is no report of a drill '{id}'; 'activeactive drill list' shows those that are kept.");
 
     /// <summary>Starts a drill. It continues even if the requester disconnects.</summary>
     /// <exception cref="InvalidRequestException">It is invalid. Nothing was done.</exception>

@@ -75,7 +75,7 @@ internal sealed class DrillEnding(
             if (report.Outcome == DrillOutcome.Passed) report.Outcome = DrillOutcome.Aborted;
             Fail(journal.Why!);
             report.Verdicts =
-                [.. report.Verdicts, DataVerdicts.NotVerified(DataVerdicts.All, "the drill was aborted; run 'client verify'")];
+                [.. report.Verdicts, DataVerdicts.NotVerified(DataVerdicts.All, "the drill was aborted; run 'activeactive verify'")];
         }
 
         FailIfBroken();

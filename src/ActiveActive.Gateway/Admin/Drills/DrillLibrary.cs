@@ -33,7 +33,7 @@ internal sealed class DrillLibrary(DrillSettings settings)
             }
             catch (JsonException error) when (error.LineNumber is { } line)
             {
-                problems.Add($"{file}:{line + 1}: this is no JSON; 'client drill check' says why.");
+                problems.Add($"{file}:{line + 1}: this is no JSON; 'activeactive drill check' says why.");
             }
             catch (Exception error) when (error is JsonException or IOException or UnauthorizedAccessException or InvalidRequestException
                 or InvalidOperationException)

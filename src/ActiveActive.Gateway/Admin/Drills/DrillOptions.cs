@@ -57,7 +57,7 @@ internal sealed record DrillSettings(string? FaultCommand, string? Folder, IRead
         foreach (var (name, drill) in options.Schedule)
         {
             var key = $"Drills:Schedule:{name}";
-            problems.Require(drill.Drill.Length > 0, $"{key}:Drill", drill.Drill, "name a drill; 'client drill list' shows them.");
+            problems.Require(drill.Drill.Length > 0, $"{key}:Drill", drill.Drill, "name a drill; 'activeactive drill list' shows them.");
             problems.Require(
                 drill.Site.Length == 0 || sites is null || (SiteId.TryParse(drill.Site, out var site) && sites.Contains(site)),
                 $"{key}:Site", drill.Site, $"must be one of {sites}.");

@@ -76,7 +76,7 @@ internal sealed partial class DrillWatch(
                 Id = run.Id, Drill = run.Drill, About = run.About, By = run.By, Gateway = _name, IsPractice = run.IsPractice,
                 BeganAt = run.BeganAt, EndedAt = time.GetUtcNow(), Outcome = DrillOutcome.Aborted,
                 Events = [.. run.Events, .. journal.Events], Left = own,
-                Verdicts = [DataVerdicts.NotVerified(DataVerdicts.All, "the drill's gateway was lost; run 'client verify'")],
+                Verdicts = [DataVerdicts.NotVerified(DataVerdicts.All, "the drill's gateway was lost; run 'activeactive verify'")],
                 Why = $"{run.Gateway}, which ran it, was lost; "
                     + $"{_name} put {(left is null ? "everything back" : $"back what it could: {left}")}. "
                     + "What it had recorded was lost with it.",

@@ -35,7 +35,7 @@ internal static class FailoverEndpoints
     {
         var (failover, now) = (policies.Policy.Failover, time.GetUtcNow());
         var proposed = failover.Sites.Where(s => s.Phase is FailoverPhase.LossProposed or FailoverPhase.ReturnProposed).ToArray();
-        if (proposed.Length == 0) throw new ConflictException("nothing is proposed: see client failover.");
+        if (proposed.Length == 0) throw new ConflictException("nothing is proposed: see activeactive failover.");
         foreach (var site in proposed)
             await DecideAsync(context, driver, failover, site, site.Phase == FailoverPhase.LossProposed
                 ? site.Lose($"approved; {site.Why}", now) : site.GiveBack(failover, $"approved; {site.Why}", now));
@@ -50,7 +50,7 @@ internal static class FailoverEndpoints
         var failover = RequireOn(policies);
         var before = failover.Of(from);
         if (before.Phase == FailoverPhase.Lost)
-            throw new ConflictException($"site '{from}' is lost already and gets no callers: client failover back returns them.");
+            throw new ConflictException($"site '{from}' is lost already and gets no callers: activeactive failover back returns them.");
         var lost = before.Lose("an operator took its callers away", time.GetUtcNow(), isHeld: true, handsOver: true);
         await DecideAsync(context, driver, failover, before, lost);
         return Answer(policies, driver, sites);
@@ -77,14 +77,14 @@ internal static class FailoverEndpoints
     {
         if (!await driver.DecideAsync(AuditTrail.ActorOf(context), failover.Mode, before, next, needsArbiter: false,
             context.RequestAborted))
-            throw new ConflictException($"the state of site '{next.Site}' has changed meanwhile: check it with client failover.");
+            throw new ConflictException($"the state of site '{next.Site}' has changed meanwhile: check it with activeactive failover.");
     }
 
     private static string? Missing(FailoverDriver driver, SiteId site) =>
         driver.Seen is { } seen && seen.Sites.TryGetValue(site, out var sight) ? sight.Missing : "nothing is known of it yet";
 
     private static FailoverPolicy RequireOn(PolicyKeeper policies) => policies.Policy.Failover is { Mode: not FailoverMode.Off } on
-        ? on : throw new ConflictException("fail-over is off: turn it on first, with client failover set --mode manual.");
+        ? on : throw new ConflictException("fail-over is off: turn it on first, with activeactive failover set --mode manual.");
 
     /// <summary>The site to leave: the one named, or the only one not named.</summary>
     private static SiteId LeftSite(JsonFields fields, KnownSites sites)

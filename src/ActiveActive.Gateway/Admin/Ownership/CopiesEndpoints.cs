@@ -46,7 +46,7 @@ internal static class CopiesEndpoints
         var (records, _) = await sites.RecordsAsync(stop);
         if (records.Count == 0)
             return (await sites.SnapshotsAsync(stop)).Any(told => told.Groups.Count == 0 && told.Age < TimeSpan.MaxValue)
-                ? () => Task.FromResult(new ComparedStep { Skipped = "the arbiter has no groups: 'operator create' makes them" })
+                ? () => Task.FromResult(new ComparedStep { Skipped = "the arbiter has no groups: 'activeactive create' makes them" })
                 : throw new OwnerUnreachableException("no silo that answers has heard from the arbiter.");
         var record = records.FirstOrDefault(one => one.Group.Value == group)
             ?? throw new InvalidRequestException("group", $"no silo that answers knows group {group}.");

@@ -31,7 +31,7 @@ internal static class RejectionReasons
     public static TokenRejection BadSignature { get; } = new(Signature, "The token's signature is wrong.");
 
     public static TokenRejection CannotCheck { get; } = new(
-        NoKeys, "The token cannot be checked now: the gateway cannot fetch the issuer's keys. 'client doctor' says why.",
+        NoKeys, "The token cannot be checked now: the gateway cannot fetch the issuer's keys. 'activeactive doctor' says why.",
         IsUndecided: true);
 
     public static TokenRejection OfIssuer(string? given, string wanted) =>

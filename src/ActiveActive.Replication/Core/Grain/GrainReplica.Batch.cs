@@ -120,7 +120,7 @@ public sealed partial class GrainReplica<T>
             {
                 batch.Changes.Add(new Made(change, ChangeOutcome.NotApplied, new ConflictException(
                     $"the state would have more than {CausalContext.MaxIntervals} gaps in the writes it has seen "
-                    + "(CausalContext.MaxIntervals): try again once the other site's writes have arrived, or run 'client repair'.")));
+                    + "(CausalContext.MaxIntervals): try again once the other site's writes have arrived, or run 'activeactive repair'.")));
             }
             catch (Exception error)
             {

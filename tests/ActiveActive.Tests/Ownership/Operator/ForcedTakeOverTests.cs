@@ -43,7 +43,8 @@ public sealed class ForcedTakeOverTests : OperatorTests
         StoreB.Write(Group, 3, "ab");
         var cost = await Force.LookAsync(Group, StoreB, Stop);
 
-        await RefusedAsync(() => PassAsync(Force.DoAsync(cost, new Epoch(4), "kim", "a fire", Stop)), "operator repair --without a");
+        await RefusedAsync(
+            () => PassAsync(Force.DoAsync(cost, new Epoch(4), "kim", "a fire", Stop)), "activeactive repair-arbiter --without a");
 
         var repair = new PowerLossRepair(Register, [StoreB], LeaseSpan, "r1", Time) { Without = [A] };
         await PassAsync(repair.RunAsync("kim", "a fire", _ => { }, Stop));

@@ -119,8 +119,8 @@ internal sealed partial class SwitchingArbiter(
     private static string WhyNone(Authority? known) => known?.State switch
     {
         null => Unknown,
-        AuthorityState.Promoting => "the far site is being promoted; if 'operator far promote' was interrupted, run it again",
-        _ => "the city is getting strong state back; if 'operator far return' was interrupted, run it again",
+        AuthorityState.Promoting => "the far site is being promoted; if 'activeactive far promote' was interrupted, run it again",
+        _ => "the city is getting strong state back; if 'activeactive far return' was interrupted, run it again",
     };
 
     private IArbiter? ArbiterOf(Authority? known) =>
