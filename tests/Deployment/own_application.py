@@ -4,10 +4,12 @@
   own_application.py PACKED [machine|hosts] [FOLDER]   as root; PACKED has what 'dotnet pack -c Release' made; FOLDER keeps images and logs
 
 machine: under load it gains a silo, gets a new release and passes the site-loss drill; then it is backed up, restored and exported.
-hosts: three Compose projects on three addresses of one engine, with a script in the place of ssh; it passes a drill, and site b is made anew.
+hosts: three Compose projects on three addresses of one engine, with a script in the place of ssh; it gets a blue/green release,
+  passes a drill, and site b is made anew.
 Exit code 0: no call failed outside a drill, and in the end plain Orleans has every acknowledged write.
 """
 import os
+import re
 import shutil
 import signal
 import sys
@@ -41,6 +43,18 @@ def write_deployment(user: User, command: str, doors: list[tuple[str, int]]) -> 
 def release(user: User, command: str) -> None:
     user.type(PAGE, command)
     user.type(PAGE, "deploy/update")
+
+
+def release_blue_green(user: User) -> None:
+    """Every block of the guide, with a release that is taken back once."""
+    page = "run/blue-green.md"
+    prepare, switch, back, finish = re.findall(r"```\n(.*?)```", (PROJECT / "docs" / page).read_text(), re.S)
+    user.edit("Orders/Grains.cs", "release 1", "release 2")
+    steps = [("site b is updated", prepare, 1), ("callers switch", switch, 2), ("they go back", back, 1), ("they switch again", switch, 2),
+             ("site a is updated", finish, 2)]
+    for what, block, serving in steps:
+        user.under_load(what, lambda: [user.type(page, command) for command in block.splitlines()])
+        user.expect(f"release {serving} in EUR")
 
 
 def drill(user: User, name: str) -> None:
@@ -108,9 +122,10 @@ def on_three_hosts(user: User) -> None:
     secrets = {host: os.listdir(user.folder / "hosts" / host / "activeactive/orders/secrets") for host in HOSTS}
     assert list(secrets.values()) == [["a"], ["b"], ["w"]], f"the hosts have the secrets {secrets}"
     user.expect("release 1 in EUR")
+    release_blue_green(user)
     drill(user, "site-loss")
     replace_site_b(user)
-    user.expect("release 1 in EUR")
+    user.expect("release 2 in EUR")
     move_out(user)
 
 
