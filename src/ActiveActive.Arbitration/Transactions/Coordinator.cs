@@ -15,8 +15,7 @@ internal sealed class Coordinator(
     int number, IStrongState<TransactionLedger> ledger, Func<OperationId, ValueTask<CommitRecord?>> recall, CoordinatorContext context,
     CancellationToken ending) : ITransactionCoordinator
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly Backoff FinishBackoff = Backoff.FromMilliseconds(500, 30_000);
 
     private readonly Dictionary<Guid, Task<CommitRecord>> _deciding = [];
 
@@ -156,9 +155,9 @@ internal sealed class Coordinator(
         context.Unfinished(1);
         try
         {
-            for (var pause = FirstPause; !ending.IsCancellationRequested; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+            for (var failures = 1; !ending.IsCancellationRequested; failures++)
             {
-                await Task.Delay(pause, context.Time, ending)
+                await Task.Delay(FinishBackoff.After(failures), context.Time, ending)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                 if (!ending.IsCancellationRequested && await TryFinishAsync(attempt, state, isCommitted: true)) return true;
             }

@@ -43,7 +43,7 @@ internal static class AmqpFailures
     /// </summary>
     public static TimeSpan PauseAfter(Exception failure, int attempt, int partition) => IsThrottling(failure)
         ? ThrottlePause * (1 + (partition * 0.618 % 1))
-        : TimeSpan.FromMilliseconds(Math.Min(1_000, 50 << Math.Min(attempt, 5)));
+        : Backoff.FromMilliseconds(50, 1_000).After(attempt + 1);
 
     /// <summary>An error in words. The service names a missing claim, but not the role that grants it.</summary>
     /// <param name="failure">The error.</param>

@@ -26,12 +26,9 @@ internal sealed partial class AmqpReader : IHubReader
     private static readonly TimeSpan IdentityPeriod = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// A disconnected reader backs off this long, doubling each time: its cluster may have declared the silo dead, and the silo is the last
-    /// to know.
+    /// A disconnected reader backs off: its cluster may have declared the silo dead, and the silo is the last to know.
     /// </summary>
-    private static readonly TimeSpan Superseded = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan LongestSuperseded = TimeSpan.FromMinutes(1);
+    private static readonly Backoff Superseded = Backoff.FromMilliseconds(5_000, 60_000);
 
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
 
@@ -43,7 +40,7 @@ internal sealed partial class AmqpReader : IHubReader
     private readonly EventHubsRetryOptions _retries;
     private readonly EventHubConsumerClient _client;
     private readonly ConcurrentDictionary<int, Reading> _readings = new();
-    private readonly ConcurrentDictionary<int, (long At, TimeSpan Wait)> _cutOff = new();
+    private readonly ConcurrentDictionary<int, (long At, int Count)> _cutOff = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _watching;
     private readonly Lock _gate = new();
@@ -123,8 +120,8 @@ internal sealed partial class AmqpReader : IHubReader
         var (buffer, stop) = (reading.Buffer, reading.Stopping);
         try
         {
-            if (_cutOff.TryGetValue(partition, out var last) && last.Wait - _time.GetElapsedTime(last.At) is var left
-                && left > TimeSpan.Zero)
+            if (_cutOff.TryGetValue(partition, out var last)
+                && Superseded.After(last.Count) - _time.GetElapsedTime(last.At) is { Ticks: > 0 } left)
                 await Task.Delay(left, _time, stop);
             // Start after the last event: the service rejects a position it has not reached yet.
             var from = buffer.Next == 0 ? EventPosition.Earliest : EventPosition.FromSequenceNumber(buffer.Next - 1, isInclusive: false);
@@ -167,7 +164,7 @@ internal sealed partial class AmqpReader : IHubReader
         catch (Exception failure)
         {
             if (failure is EventHubsException { Reason: EventHubsException.FailureReason.ConsumerDisconnected })
-                _cutOff[partition] = (_time.GetTimestamp(), WaitAfter(partition));
+                _cutOff[partition] = (_time.GetTimestamp(), RecentCutOffs(partition) + 1);
             var reason = AmqpFailures.Explain(failure, AmqpFailures.Receiver);
             ReadFailed(_logger, _hub.Hub, partition, reason);
             lock (_gate) _identity = null;
@@ -175,10 +172,10 @@ internal sealed partial class AmqpReader : IHubReader
         }
     }
 
-    /// <summary>How long to back off from a partition that was just taken away.</summary>
-    private TimeSpan WaitAfter(int partition) =>
-        !_cutOff.TryGetValue(partition, out var last) || _time.GetElapsedTime(last.At) > last.Wait + LongestSuperseded ? Superseded
-        : last.Wait * 2 < LongestSuperseded ? last.Wait * 2 : LongestSuperseded;
+    /// <summary>How often in a row a partition was taken away; 0 once this reader has kept it for the longest backoff.</summary>
+    private int RecentCutOffs(int partition) =>
+        _cutOff.TryGetValue(partition, out var last) && _time.GetElapsedTime(last.At) <= Superseded.After(last.Count) + Superseded.Longest
+            ? last.Count : 0;
 
     /// <summary>Ends the readings of a recreated hub: each resumes in the new hub, from that hub's checkpoint.</summary>
     private async Task WatchAsync()

@@ -92,8 +92,5 @@ internal sealed partial class PartitionFailureHandler(
 /// <summary>Backoff before a rejected container is redelivered: 20 ms, doubling up to 5 s.</summary>
 internal sealed class RedeliveryBackoff : IMessageDeliveryBackoffProvider
 {
-    private static readonly TimeSpan First = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
-
-    public TimeSpan Next(int attempt) => attempt < 8 ? First * (1 << Math.Max(attempt, 0)) : Longest;
+    public TimeSpan Next(int attempt) => Backoff.FromMilliseconds(20, 5_000).After(Math.Max(attempt, 0) + 1);
 }

@@ -8,7 +8,7 @@ namespace ActiveActive.Silo.Streams;
 /// </summary>
 internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, long position, bool isImplicit)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    private static readonly Backoff UnreachableBackoff = Backoff.FromMilliseconds(20, 2_560);
 
     private readonly (IAddressable First, IAddressable? Second) _consumers = stream.Audience.ConsumersOf(subscriber);
     private readonly RoamingConsumer? _roaming =
@@ -63,7 +63,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         while (HasWork && !stream.Activation.Lease!.Held.IsClosed)
         {
             var mayCall = stream.Activation is { Lease.IsValid: true, Group.IsLeaving: false };
-            if ((mayCall ? await AttemptAsync() : FirstPause) is { } pause)
+            if ((mayCall ? await AttemptAsync() : UnreachableBackoff.First) is { } pause)
                 await Task.Delay(pause, stream.Time, stream.Stopping)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
@@ -142,7 +142,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         }
 
         _throwingSince = null;
-        return FirstPause * Math.Pow(2, Math.Min(_failures++, 7));
+        return UnreachableBackoff.After(++_failures);
     }
 
     private async ValueTask<(List<IBatchContainer> Batches, long End)> ReadAsync()

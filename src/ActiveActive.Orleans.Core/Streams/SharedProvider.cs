@@ -53,7 +53,7 @@ internal sealed class SharedProvider
     /// <summary>The pause before an event is offered again to a subscriber that has thrown.</summary>
     public TimeSpan PauseAfter(int failures) =>
         _services.GetKeyedService<Orleans.Runtime.Providers.IMessageDeliveryBackoffProvider>(Name)?.Next(failures)
-        ?? TimeSpan.FromSeconds(Math.Min(30, Math.Pow(2, failures - 1)));
+        ?? Backoff.FromMilliseconds(1_000, 30_000).After(failures);
 
     /// <remarks>Strong state's entries in the context are about the publisher's call, which is over when they are delivered.</remarks>
     /// <exception cref="ActiveActiveException">They cannot be stored; not applied.</exception>

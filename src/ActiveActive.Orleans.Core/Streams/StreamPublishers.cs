@@ -81,7 +81,7 @@ internal sealed class StreamPublishers(
             }
             catch (OverloadedException) when (bounds.Time.GetElapsedTime(batch[0].Since) < bounds.Patience * 0.9)
             {
-                await Task.Delay(RedirectedCalls.PauseAfter(refusals + 2), bounds.Time);
+                await Task.Delay(Backoff.FromMilliseconds(16, 100).After(refusals), bounds.Time);
             }
         }
     }

@@ -7,8 +7,7 @@ namespace ActiveActive.SiteLink;
 internal sealed class EndpointRotation
 {
     private readonly SiteLinkEndpointStatus[] _endpoints;
-    private readonly TimeSpan _minDelay;
-    private readonly TimeSpan _maxDelay;
+    private readonly Backoff _backoff;
     private int _next;
     private int _failuresInARow;
 
@@ -19,7 +18,7 @@ internal sealed class EndpointRotation
     public EndpointRotation(IReadOnlyList<Uri> endpoints, string name, TimeSpan minDelay, TimeSpan maxDelay)
     {
         _endpoints = [.. endpoints.Select(e => new SiteLinkEndpointStatus(e, null, 0, null))];
-        (_minDelay, _maxDelay) = (minDelay, maxDelay);
+        _backoff = new(minDelay, maxDelay);
 
         // FNV-1a: the same silo begins at the same endpoint after each restart.
         var hash = 2166136261u;
@@ -48,9 +47,7 @@ internal sealed class EndpointRotation
         Skip();
         _failuresInARow++;
         var rounds = _failuresInARow / _endpoints.Length;
-        if (_failuresInARow % _endpoints.Length != 0) return TimeSpan.Zero;
-        var pause = _minDelay.TotalMilliseconds * Math.Pow(2, Math.Min(rounds - 1, 30));
-        return TimeSpan.FromMilliseconds(Math.Min(pause, _maxDelay.TotalMilliseconds));
+        return _failuresInARow % _endpoints.Length == 0 ? _backoff.After(rounds) : TimeSpan.Zero;
     }
 
     /// <summary>Moves to the next endpoint without counting a failure.</summary>

@@ -28,7 +28,7 @@ internal sealed class ClientRedirects(IOptions<ClientMessagingOptions> messaging
             catch (NotOwnerException redirect)
                 when ((redirect.IsBeforeCall || redirect.IsRejection) && time.GetElapsedTime(began) < messaging.Value.ResponseTimeout)
             {
-                await Task.Delay(RedirectedCalls.PauseAfter(followed), time).ConfigureAwait(false);
+                await Task.Delay(RedirectedCalls.Backoff.After(followed), time).ConfigureAwait(false);
             }
         }
     }

@@ -11,8 +11,7 @@ namespace ActiveActive.Traffic;
 /// </remarks>
 internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool idempotent, bool owned, uint chance)
 {
-    private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(800);
+    private static readonly Backoff RetryBackoff = Backoff.FromMilliseconds(25, 800);
 
     private RouteCandidate[] _lap = candidates;
     private int _position;
@@ -79,7 +78,7 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
         if (IsAwaitingHandOver)
         {
             (_position, _full) = (0, 0);
-            return CallStep.After(FirstWait * Math.Min(_moves++, 4), replan: true);
+            return CallStep.After(RetryBackoff.First * Math.Min(_moves++, 4), replan: true);
         }
 
         if (!IsWaiting && ++_tries >= maxAttempts) return CallStep.Stop(GivenUp.Attempts);
@@ -103,9 +102,8 @@ internal struct CallProgress(RouteCandidate[] candidates, bool readOnly, bool id
     /// <summary>Exponential backoff with jitter (50 to 100%), so calls that failed together do not retry together.</summary>
     private TimeSpan Wait()
     {
-        var wait = FirstWait * (1 << Math.Min(_waits, 10));
-        if (wait > LongestWait) wait = LongestWait;
-        var share = unchecked((chance ^ ((uint)++_waits * 0x9E3779B9u)) * 0x85EBCA6Bu) >> 16;
+        var wait = RetryBackoff.After(++_waits);
+        var share = unchecked((chance ^ ((uint)_waits * 0x9E3779B9u)) * 0x85EBCA6Bu) >> 16;
         return wait * (0.5 + (share / 131072.0));
     }
 }

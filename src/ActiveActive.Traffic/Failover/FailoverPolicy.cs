@@ -47,12 +47,7 @@ internal sealed record FailoverPolicy
         this with { Sites = [.. Sites.Where(s => s.Site != site.Site).Append(site).OrderBy(s => s.Site)] };
 
     /// <summary>How long a site must be fully recovered before failback, after this many losses.</summary>
-    public TimeSpan BackAfterLosses(int losses)
-    {
-        var wait = BackAfter;
-        for (var loss = 1; loss < losses && wait < BackAfterAtMost; loss++) wait *= 2;
-        return wait < BackAfterAtMost ? wait : BackAfterAtMost;
-    }
+    public TimeSpan BackAfterLosses(int losses) => new Backoff(BackAfter, BackAfterAtMost).After(Math.Max(1, losses));
 
     /// <summary>Whether this policy lets silos take over strong state from other sites.</summary>
     internal TakeOverRule TakeOvers(PolicyVersion version) => new(

@@ -9,6 +9,7 @@ namespace ActiveActive.Arbitration;
 internal sealed class LinkQueue(WaitingWork bounds)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
+    private static readonly Backoff PeerFullBackoff = Backoff.FromMilliseconds(16, 100);
 
     private readonly ConcurrentDictionary<ISiteLinkPeer, SemaphoreSlim> _lines = [];
 
@@ -31,7 +32,7 @@ internal sealed class LinkQueue(WaitingWork bounds)
             {
                 // The other end says so only after a round trip, so the line cannot hold such calls back.
                 if (full.Error != SiteLinkError.Overloaded)
-                    await Task.Delay(RedirectedCalls.PauseAfter(refusals + 3), bounds.Time, cancellationToken).ConfigureAwait(false);
+                    await Task.Delay(PeerFullBackoff.After(refusals + 1), bounds.Time, cancellationToken).ConfigureAwait(false);
             }
             catch (SiteLinkException away) when (away.Outcome == CallOutcome.NotApplied && refusals == 0 && IsStalled(peer))
             {

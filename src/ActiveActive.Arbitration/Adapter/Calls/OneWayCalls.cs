@@ -14,6 +14,7 @@ internal sealed partial class OneWayCalls(
     ILogger<OneWayCalls> logger)
 {
     private const int AtOnce = 256;
+    private static readonly Backoff ResendBackoff = Backoff.FromMilliseconds(3, 1_023);
 
     private readonly Dictionary<GroupId, LinkedList<Kept>> _lines = [];
     private int _count;
@@ -71,8 +72,7 @@ internal sealed partial class OneWayCalls(
     {
         while (!stop.IsOver && Next(group, line) is [var first, ..] some)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds((1 << Math.Min(2 * first.Value.Resent, 10)) - 1), engine.Clock)
-                .ConfigureAwait(false);
+            await Task.Delay(ResendBackoff.After(first.Value.Resent), engine.Clock).ConfigureAwait(false);
             if (engine.Locator.Reachable(group) is not { } site) await engine.Locator.WatchAsync(group).ConfigureAwait(false);
             else await Task.WhenAll(some.Select(call => SendAsync(call, site))).ConfigureAwait(false);
         }

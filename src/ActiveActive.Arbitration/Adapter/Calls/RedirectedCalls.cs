@@ -19,6 +19,9 @@ namespace ActiveActive.Arbitration;
 internal sealed class RedirectedCalls(
     [FromKeyedServices(NotedCalls.Unfiltered)] IGrainReferenceRuntime orleans, IServiceProvider services) : IGrainReferenceRuntime
 {
+    /// <summary>By the number of redirects followed so far: the first needs no wait, and a handover takes tens of milliseconds.</summary>
+    public static readonly Backoff Backoff = Backoff.FromMilliseconds(4, 100);
+
     // Resolved late: they depend on the services that make references.
     private IGrainContextAccessor Contexts => field ??= services.GetRequiredService<IGrainContextAccessor>();
 
@@ -30,11 +33,6 @@ internal sealed class RedirectedCalls(
 
     /// <summary>For a call that <see cref="TryBegin"/> has let go.</summary>
     public IGrainReferenceRuntime Orleans => orleans;
-
-    /// <summary>How long to wait before following a redirect: the first needs no wait, and a handover takes tens of milliseconds.</summary>
-    /// <param name="followed">How many were followed before.</param>
-    public static TimeSpan PauseAfter(int followed) =>
-        followed == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Min(100, 2 << Math.Min(followed, 6)));
 
     /// <summary>Begins a call for a sender that awaits it anyway, and then follows its redirects.</summary>
     /// <returns>Null if it cannot simply be given to <see cref="Orleans"/> now.</returns>
@@ -145,7 +143,7 @@ internal sealed class RedirectedCalls(
                 throw refusal.Awaiting(default);
             }
 
-            await Task.Delay(PauseAfter(followed), Engine.Clock, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(Backoff.After(followed), Engine.Clock, CancellationToken.None).ConfigureAwait(false);
             if (!Engine.Pacer.TryStart()) await Engine.Pacer.StartAsync(Pacer.Redirected, static () => true).ConfigureAwait(false);
             if (CallEffects.Current is { HasEnded: true }) WorkAge.NoteOutlived();
             try

@@ -50,7 +50,7 @@ internal sealed class AbsentClassCalls(IGrainReferenceRuntime calls, IServicePro
 
             await Missing.AskAsync(call);
             if (Missing.IsDelivery(call) || bounds.Time.GetElapsedTime(began) >= limit) throw Missing.Refusal(call).Awaiting(default);
-            await Task.Delay(RedirectedCalls.PauseAfter(tries), bounds.Time, request.GetCancellationToken());
+            await Task.Delay(RedirectedCalls.Backoff.After(tries), bounds.Time, request.GetCancellationToken());
         }
 
         return null;

@@ -155,7 +155,7 @@ internal sealed class ActivationLease(ActivationHost host, StrongActivation acti
     public async Task<bool> PauseAsync(int tries, MonotonicTime until)
     {
         if (IsLost || Engine.Now >= until) return false;
-        await Task.Delay(RedirectedCalls.PauseAfter(tries), Engine.Clock);
+        await Task.Delay(RedirectedCalls.Backoff.After(tries), Engine.Clock);
         return true;
     }
 

@@ -15,8 +15,7 @@ internal sealed partial class ReminderImport(
     SharedReminders shared, FormerReminders own, IOwnership engine, IServiceProvider services, ILogger<ReminderImport> logger)
 {
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(8);
+    private static readonly Backoff RetryBackoff = Backoff.FromMilliseconds(250, 8_000);
     private static readonly TimeSpan WarnEvery = TimeSpan.FromMinutes(1);
 
     private readonly string[] _types = [.. shared.Types.Where(t => t.Value && shared.Import != SharingImport.None).Select(t => t.Key)];
@@ -37,18 +36,20 @@ internal sealed partial class ReminderImport(
     /// <summary>Imports into a group, until that is done or the hold ends. Never throws.</summary>
     public async Task RunAsync(GroupReminders group)
     {
-        var pause = ShortestPause;
+        var attempt = 1;
         while (!group.Held.OwnershipLost.IsCancellationRequested && Sites.Any(site => Missing(group.Index, site).Length > 0))
         {
             if (shared.HaveLeft == true)
             {
                 // A site that has only just started gets some time: its rows may be the newer ones.
-                if (await AttemptAsync(group, needsAll: pause < LongestPause) is not { } problem) return;
-                if (pause < LongestPause) pause *= 2;
+                var isEarly = RetryBackoff.After(attempt) < RetryBackoff.Longest;
+                if (await AttemptAsync(group, needsAll: isEarly) is not { } problem) return;
+                if (isEarly) attempt++;
                 else Warn(problem);
             }
 
-            await Task.Delay(pause, Clock, group.Held.OwnershipLost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryBackoff.After(attempt), Clock, group.Held.OwnershipLost)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

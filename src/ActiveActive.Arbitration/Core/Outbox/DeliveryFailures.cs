@@ -14,7 +14,7 @@ internal readonly record struct DeliveryFailures(int Attempts, int Thrown, Monot
 
     private const int ReasonLength = 500;
 
-    public TimeSpan Pause => TimeSpan.FromMilliseconds(10 << Math.Min(Attempts, 9));
+    public TimeSpan Pause => Backoff.FromMilliseconds(20, 5_120).After(Attempts);
 
     /// <param name="reason">Why it has failed.</param>
     /// <param name="isPassing">A subscriber that cannot be reached has not failed on its event, and is never parked for that.</param>

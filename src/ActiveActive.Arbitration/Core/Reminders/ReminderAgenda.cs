@@ -8,8 +8,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class ReminderAgenda
 {
-    /// <summary>A failed delivery is retried after one second, then two, up to this limit.</summary>
-    private const long LongestPause = 60_000;
+    private static readonly Backoff RetryBackoff = Backoff.FromMilliseconds(1_000, 60_000);
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly HashSet<string> _underWay = new(StringComparer.Ordinal);
@@ -94,7 +93,7 @@ internal sealed class ReminderAgenda
         if (retryFrom is { } now && entry.Adopted.DueAt <= now)
             _entries[key] = entry = entry with
             {
-                At = now + Math.Min(LongestPause, 1_000L << Math.Min(entry.Failures, 10)),
+                At = now + (long)RetryBackoff.After(entry.Failures + 1).TotalMilliseconds,
                 Failures = entry.Failures + 1,
             };
         Await(key, entry.At);

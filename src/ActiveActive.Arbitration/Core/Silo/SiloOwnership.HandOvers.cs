@@ -27,7 +27,7 @@ public sealed partial class SiloOwnership
     /// <summary>The host has not rebalanced a group. The others go first, and its callers get a rest.</summary>
     /// <remarks>That doubles with each of its <paramref name="failures"/>, up to an hour or so by default.</remarks>
     internal void PutOffRebalancing(GroupId group, MonotonicTime now, int failures = 0) =>
-        _putOffUntil[group] = now + ((6 << Math.Clamp(failures - 1, 0, 6)) * _timings.RebalanceAfter);
+        _putOffUntil[group] = now + new Backoff(6 * _timings.RebalanceAfter, 384 * _timings.RebalanceAfter).After(Math.Max(1, failures));
 
     /// <summary>Says in its session that the host has begun to move its groups away. It still takes groups until it leaves.</summary>
     internal void AnnounceStop(MonotonicTime now)

@@ -148,7 +148,7 @@ internal sealed class OwnershipSites(IMultiClusterClient clusters, KnownSites si
             }
             catch (NotOwnerException within) when (within.OwnerSite == record.OwnerSite && redirects < Redirects)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(20 << redirects), time);
+                await Task.Delay(Backoff.FromMilliseconds(20, 320).After(redirects + 1), time);
             }
         }
     }

@@ -45,8 +45,7 @@ internal sealed record ImportRecord
         if (pass.Obstacle is not null)
         {
             var failures = Obstacle is null ? 0 : Repeats + 1;
-            var pause = Math.Min(Rechecks[0].TotalMinutes * Math.Pow(2, failures), Rechecks[^1].TotalMinutes);
-            var retryAt = now.AddMinutes(pause).ToUnixTimeMilliseconds();
+            var retryAt = (now + new Backoff(Rechecks[0], Rechecks[^1]).After(failures + 1)).ToUnixTimeMilliseconds();
             return this with { IsComplete = false, Pass = null, Obstacle = pass.Obstacle, Repeats = failures, DueAt = retryAt };
         }
 
