@@ -57,7 +57,7 @@ internal sealed partial class AmqpReader : IHubReader
         {
             RetryOptions = new EventHubsRetryOptions { TryTimeout = _retries.TryTimeout, MaximumRetries = 0 },
         });
-        _watching = Task.Run(WatchAsync);
+        _watching = new Periodic(IdentityPeriod, _time).RunAsync(_ => CheckIdentityAsync(), _stopping.Token);
     }
 
     public async Task<HubIdentity> IdentityAsync(CancellationToken cancellationToken)
@@ -178,24 +178,20 @@ internal sealed partial class AmqpReader : IHubReader
             ? last.Count : 0;
 
     /// <summary>Ends the readings of a recreated hub: each resumes in the new hub, from that hub's checkpoint.</summary>
-    private async Task WatchAsync()
+    private async Task CheckIdentityAsync()
     {
-        while (!_stopping.IsCancellationRequested)
+        if (_readings.IsEmpty) return;
+        try
         {
-            await Task.Delay(IdentityPeriod, _time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_readings.IsEmpty) continue;
-            try
-            {
-                var now = await AskIdentityAsync();
-                var former = _readings.Values.Where(reading => reading.Hub != now).ToList();
-                if (former.Count == 0) continue;
-                lock (_gate) _identity = null;
-                foreach (var reading in former) reading.Buffer.Fail("the hub was recreated");
-            }
-            catch (Exception)
-            {
-                // The readers notice an unresponsive hub.
-            }
+            var now = await AskIdentityAsync();
+            var former = _readings.Values.Where(reading => reading.Hub != now).ToList();
+            if (former.Count == 0) return;
+            lock (_gate) _identity = null;
+            foreach (var reading in former) reading.Buffer.Fail("the hub was recreated");
+        }
+        catch (Exception)
+        {
+            // The readers notice an unresponsive hub.
         }
     }
 

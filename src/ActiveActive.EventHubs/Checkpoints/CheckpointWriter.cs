@@ -10,8 +10,6 @@ namespace ActiveActive.EventHubs.Checkpoints;
 internal sealed partial class CheckpointWriter : IAsyncDisposable
 {
     private readonly ICheckpointStore _store;
-    private readonly TimeSpan _interval;
-    private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<HubPartition, Progress> _progress = new();
     private readonly CancellationTokenSource _stopping = new();
@@ -19,8 +17,9 @@ internal sealed partial class CheckpointWriter : IAsyncDisposable
 
     public CheckpointWriter(ICheckpointStore store, TimeSpan interval, TimeProvider time, ILogger logger)
     {
-        (_store, _interval, _time, _logger) = (store, interval, time, logger);
-        _loop = RunAsync();
+        _store = store;
+        _logger = logger;
+        _loop = new Periodic(interval, time).RunAsync(WriteAllAsync, _stopping.Token);
     }
 
     /// <summary>Notes that a partition is applied up to an offset. Thread-safe, returns at once.</summary>
@@ -40,23 +39,15 @@ internal sealed partial class CheckpointWriter : IAsyncDisposable
         if (_stopping.IsCancellationRequested)
             return;
         await _stopping.CancelAsync();
-        await _loop;
+
+        // Nothing is left to write: each partition was flushed when its reader ended.
+        await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task RunAsync()
+    private async Task WriteAllAsync(CancellationToken cancellationToken)
     {
-        await Task.Yield();
-        using var timer = new PeriodicTimer(_interval, _time);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(_stopping.Token))
-                foreach (var (partition, progress) in _progress)
-                    await WriteAsync(partition, progress, _stopping.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // Stopping; each partition was flushed when its reader ended.
-        }
+        foreach (var (partition, progress) in _progress)
+            await WriteAsync(partition, progress, cancellationToken);
     }
 
     private async Task WriteAsync(HubPartition partition, Progress progress, CancellationToken cancellationToken)

@@ -85,24 +85,9 @@ internal sealed partial class Checkup : BackgroundService
         base.Dispose();
     }
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        // Also while nobody asks: since when, and how often, cannot be found out afterwards.
-        using var timer = new PeriodicTimer(Period, _time);
-        do
-        {
-            try
-            {
-                Read();
-            }
-            catch (Exception error)
-            {
-                LogFailed(error); // no reason to end a silo
-            }
-        }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
-    }
+    /// <summary>Reads also while nobody asks: since when, and how often, cannot be found out afterwards.</summary>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new Periodic(Period, _time) { RunsAtOnce = true, OnError = LogFailed }.RunAsync(() => Read(), stoppingToken);
 
     private void Observe()
     {

@@ -9,13 +9,10 @@ internal sealed partial class CacheSweeper(SharedCache cache, TimeProvider time,
     public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => new Periodic(Interval, time).RunAsync(async stop =>
     {
-        using var timer = new PeriodicTimer(Interval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-            for (var shard = 0; shard < ICacheGrain.Shards; shard++)
-                await SweepAsync(shard, stoppingToken);
-    }
+        for (var shard = 0; shard < ICacheGrain.Shards; shard++) await SweepAsync(shard, stop);
+    }, stoppingToken);
 
     private async Task SweepAsync(int shard, CancellationToken stoppingToken)
     {

@@ -19,22 +19,21 @@ internal sealed class EtcdConcerns(IServiceProvider services, TimeProvider time)
     public IEnumerable<Concern> Read() => _concerns;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        (services.GetService<ArbiterPair>()?.City ?? services.GetService<IArbiter>()) is EtcdArbiter etcd
+            ? new Periodic(Period, time) { RunsAtOnce = true }.RunAsync(stop => CheckAsync(etcd, stop), stoppingToken)
+            : Task.CompletedTask;
+
+    private async Task CheckAsync(EtcdArbiter etcd, CancellationToken stop)
     {
-        if ((services.GetService<ArbiterPair>()?.City ?? services.GetService<IArbiter>()) is not EtcdArbiter etcd) return;
-        using var timer = new PeriodicTimer(Period, time);
-        do
+        try
         {
-            try
-            {
-                _concerns = [.. (await etcd.ReadVersionsAsync(stoppingToken)).Distinct().SelectMany(Of)];
-            }
-            catch (JsonException)
-            {
-                // It is no etcd, which the silo's own requests report.
-            }
+            _concerns = [.. (await etcd.ReadVersionsAsync(stop)).Distinct().SelectMany(Of)];
         }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
+        catch (JsonException)
+        {
+            // It is no etcd, which the silo's own requests report.
+        }
     }
 
     private static IEnumerable<Concern> Of(string version)

@@ -21,7 +21,7 @@ internal sealed class PeerImports(IServiceProvider services, ImportSources sourc
 
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(base.ExecuteAsync(stoppingToken), KeepLookingAsync(stoppingToken));
+        Task.WhenAll(base.ExecuteAsync(stoppingToken), new Periodic(Period, Time).RunAsync(_ => LookAgainAsync(), stoppingToken));
 
     /// <inheritdoc/>
     protected override async ValueTask<SiteImport?> ReadAsync(ReadOnlyMemory<byte> bytes, bool isKept)
@@ -37,14 +37,10 @@ internal sealed class PeerImports(IServiceProvider services, ImportSources sourc
         && report.Records.Values.All(record => record.IsComplete || record.Pass is null);
 
     /// <summary>A database may have been away, or be a replica that was behind. The site that wrote the mark may be lost by then.</summary>
-    private async Task KeepLookingAsync(CancellationToken stopping)
+    private Task LookAgainAsync()
     {
-        while (Peers.Any())
-        {
-            await Task.Delay(Period, Time, stopping);
-            var current = Peers.Select(Of).OfType<SiteImport>().SelectMany(site => site.Marks, (_, m) => (Provider: m.Key, Id: m.Value));
-            await Task.WhenAll(current.Where(mark => _found.GetValueOrDefault(mark) != true).Select(m => LookAsync(m.Provider, m.Id)));
-        }
+        var current = Peers.Select(Of).OfType<SiteImport>().SelectMany(site => site.Marks, (_, m) => (Provider: m.Key, Id: m.Value));
+        return Task.WhenAll(current.Where(mark => _found.GetValueOrDefault(mark) != true).Select(m => LookAsync(m.Provider, m.Id)));
     }
 
     private async Task LookAsync(string provider, Guid id) => _found[(provider, id)] = await marks.FindAsync(provider, id);

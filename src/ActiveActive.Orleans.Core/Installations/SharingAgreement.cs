@@ -55,13 +55,11 @@ internal sealed partial class SharingAgreement(
             nameof(DataNotes), ServiceLifecycleStage.RuntimeStorageServices + 2, stop => CompareAsync(settings.Peers, stop));
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => new Periodic(Period, time).RunAsync(async stop =>
     {
-        using var timer = new PeriodicTimer(Period, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-            if (Engine.Reports.Snapshot().LiveSites is { } live && live.Contains(settings.Site))
-                await CompareAsync(settings.Peers.Intersect(live), stoppingToken);
-    }
+        if (Engine.Reports.Snapshot().LiveSites is { } live && live.Contains(settings.Site))
+            await CompareAsync(settings.Peers.Intersect(live), stop);
+    }, stoppingToken);
 
     private async Task CheckAsync(CancellationToken cancellationToken)
     {

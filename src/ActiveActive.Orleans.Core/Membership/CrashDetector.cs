@@ -62,33 +62,25 @@ internal sealed partial class CrashDetector(IServiceProvider services, TimeProvi
         await _watching.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task WatchAsync(Func<SiloAddress, TimeSpan?> silenceOf, CrashInternals.VoteAgainst vote, CancellationToken stop)
+    private Task WatchAsync(Func<SiloAddress, TimeSpan?> silenceOf, CrashInternals.VoteAgainst vote, CancellationToken stop)
     {
         var silos = services.GetRequiredService<ISiloStatusOracle>();
         SiloAddress[] suspects = [];
-        using var timer = SharedTicks.Every(Interval, time);
-        while (await timer.WaitForNextTickAsync(stop))
+        return new Periodic(Interval, time) { OnError = error => LogFailed(logger, error) }.RunAsync(async _ =>
         {
-            try
-            {
-                var unconnected = silos.GetActiveSilos().Where(silo => !silo.Equals(silos.SiloAddress) && silenceOf(silo) is null).ToList();
-                var listening = await Task.WhenAll(unconnected.Select(silo => IsListeningAsync(silo.Endpoint, time, stop)));
-                SiloAddress[] refusing = [.. unconnected.Where((_, i) => !listening[i])];
+            var unconnected = silos.GetActiveSilos().Where(silo => !silo.Equals(silos.SiloAddress) && silenceOf(silo) is null).ToList();
+            var listening = await Task.WhenAll(unconnected.Select(silo => IsListeningAsync(silo.Endpoint, time, stop)));
+            SiloAddress[] refusing = [.. unconnected.Where((_, i) => !listening[i])];
 
-                // Twice in a row, since a stall of this silo can time one dial out.
-                foreach (var silo in refusing.Intersect(suspects))
-                {
-                    LogVote(logger, silo);
-                    await vote(silo, witness: null, stop);
-                }
-
-                suspects = [.. refusing.Except(suspects)];
-            }
-            catch (Exception error) when (!stop.IsCancellationRequested)
+            // Twice in a row, since a stall of this silo can time one dial out.
+            foreach (var silo in refusing.Intersect(suspects))
             {
-                LogFailed(logger, error);
+                LogVote(logger, silo);
+                await vote(silo, witness: null, stop);
             }
-        }
+
+            suspects = [.. refusing.Except(suspects)];
+        }, stop);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Voting against silo {Silo}: it has no connection to this one, and takes none")]

@@ -250,7 +250,7 @@ internal sealed class ClientSession : IAsyncDisposable
         // A refusal names no silo. A ping would fail, and could end the session before the reader has the reason.
         if (headers.Get(LinkMethods.NameHeader) is not null) Tick();
         await _firstPong.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        _running = Task.WhenAll(_running, KeepAliveAsync());
+        _running = Task.WhenAll(_running, new Periodic(_context.Options.KeepAliveInterval, Time).RunAsync(Tick, _ended.Token));
     }
 
     private async Task WriteAsync()
@@ -340,19 +340,6 @@ internal sealed class ClientSession : IAsyncDisposable
         _roundTrip.Add(elapsed);
         _context.Metrics.RoundTrip(Peer, elapsed);
         _firstPong.TrySetResult();
-    }
-
-    private async Task KeepAliveAsync()
-    {
-        using var timer = new PeriodicTimer(_context.Options.KeepAliveInterval, Time);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(_ended.Token).ConfigureAwait(false)) Tick();
-        }
-        catch (OperationCanceledException)
-        {
-            // The session is over.
-        }
     }
 
     private void Tick()

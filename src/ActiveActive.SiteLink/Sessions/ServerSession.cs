@@ -181,27 +181,21 @@ internal sealed partial class ServerSession
     }
 
     /// <summary>Drops a silent caller. Counts local ticks, so a pause of this process is not blamed on the peer.</summary>
-    private async Task WatchAsync()
+    private Task WatchAsync()
     {
         var tolerated = _context.Options.KeepAliveTimeout + Stalls.Tolerance;
+
+        // One more, since the first tick may come at once.
         var ticksAllowed = (int)Math.Ceiling(tolerated / _context.Options.KeepAliveInterval) + 1;
         var (silent, seen) = (0, 0);
-        using var timer = new PeriodicTimer(_context.Options.KeepAliveInterval, Time);
-        try
+        return new Periodic(_context.Options.KeepAliveInterval, Time).RunAsync(() =>
         {
-            while (await timer.WaitForNextTickAsync(_ended.Token).ConfigureAwait(false))
-            {
-                var received = Volatile.Read(ref _received);
-                silent = received == seen ? silent + 1 : 0;
-                seen = received;
-                if (silent >= ticksAllowed) End($"silent for {silent} keep-alive intervals");
-                else if (Time.GetUtcNow() >= _certificateEnds) End("its certificate has expired");
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The session is over.
-        }
+            var received = Volatile.Read(ref _received);
+            silent = received == seen ? silent + 1 : 0;
+            seen = received;
+            if (silent >= ticksAllowed) End($"silent for {silent} keep-alive intervals");
+            else if (Time.GetUtcNow() >= _certificateEnds) End("its certificate has expired");
+        }, _ended.Token);
     }
 
     private ValueTask Process(LinkMessage message)

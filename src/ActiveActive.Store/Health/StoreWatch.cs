@@ -84,13 +84,12 @@ public sealed partial class StoreWatch : IAsyncDisposable
     private static bool IsRefusal(Exception error) =>
         error is StoreException { Outcome: CallOutcome.NotApplied } || StoreFailures.OutcomeOf(error) == CallOutcome.NotApplied;
 
-    private async Task LookAsync()
+    private Task LookAsync()
     {
         var (judge, quietLooks) = (new StoreJudge(), 0L);
         var trial = Task.FromResult(StoreTrial.None);
         var (answered, refused, ended) = (0L, 0L, 0L);
-        using var timer = SharedTicks.Every(LookEvery, _time);
-        while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
+        return new Periodic(LookEvery, _time).RunAsync(async _ =>
         {
             // Read the sent count first, so that a write answered in between is not counted as unanswered.
             var sent = Interlocked.Read(ref _sent);
@@ -104,7 +103,7 @@ public sealed partial class StoreWatch : IAsyncDisposable
             if (hasChanged) Tell(judge.Fault);
             // Also now and then while writes are answered: those that hang may be of another kind.
             if ((judge.WantsTrial || ++quietLooks % StoreJudge.IdleLooks == 0) && trial.IsCompleted) trial = TryAsync();
-        }
+        }, _stop.Token);
     }
 
     private async Task<StoreTrial> TryAsync()

@@ -14,7 +14,8 @@ internal sealed partial class ClusterProbes(
     private const int Targets = 32;
 
     /// <summary>Polls until it is stopped.</summary>
-    public Task RunAsync(CancellationToken stop) => Task.WhenAll(ProbeAsync(stop), AskStoresAsync(stop), AskLoadsAsync(stop));
+    public Task RunAsync(CancellationToken stop) => Task.WhenAll(
+        ProbeAsync(stop), AskStoresAsync(stop), new Periodic(LoadPeriod, time).RunAsync(AskLoadAsync, stop));
 
     /// <summary>
     /// Probes at a fixed rate without waiting for the previous probe: a silent site is detected after one timeout plus a period per further
@@ -78,46 +79,33 @@ internal sealed partial class ClusterProbes(
     /// <summary>
     /// Asks the silos in turn whether the site's store accepts writes, which probes do not test. An inconclusive result changes nothing.
     /// </summary>
-    private async Task AskStoresAsync(CancellationToken stop)
+    private Task AskStoresAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(options.Health.ProbePeriod, time);
-        for (var number = 0L; await timer.WaitForNextTickAsync(stop).ConfigureAwait(false); number++)
+        var number = 0L;
+        var periodic = new Periodic(options.Health.ProbePeriod, time) { OnError = error => LogStoreUnknown(logger, site, error.Message) };
+        return periodic.RunAsync(async _ =>
         {
-            try
-            {
-                var store = await client.GetGrain<IStoreStandingGrain>(number % Targets).GetAsync()
-                    .WaitAsync(options.Health.ProbeTimeout, time, stop).ConfigureAwait(false);
-                state.StoreTold(index, store.Trouble is null ? null
-                    : new UnwellStore(store.Trouble, store.Remedy ?? "", time.GetUtcNow() - store.Lasting)
-                    {
-                        IsReturning = store.IsReturning,
-                    });
-            }
-            catch (Exception error) when (!stop.IsCancellationRequested)
-            {
-                LogStoreUnknown(logger, site, error.Message);
-            }
-        }
+            var store = await client.GetGrain<IStoreStandingGrain>(number++ % Targets).GetAsync()
+                .WaitAsync(options.Health.ProbeTimeout, time, stop).ConfigureAwait(false);
+            state.StoreTold(index, store.Trouble is null ? null
+                : new UnwellStore(store.Trouble, store.Remedy ?? "", time.GetUtcNow() - store.Lasting) { IsReturning = store.IsReturning });
+        }, stop);
     }
 
     /// <summary>Asks how busy the site's machines are. An inconclusive result changes nothing.</summary>
-    private async Task AskLoadsAsync(CancellationToken stop)
+    private async Task AskLoadAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(LoadPeriod, time);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+        double? busy = null;
+        try
         {
-            double? busy = null;
-            try
-            {
-                busy = await ClusterLoad.AskAsync(client).WaitAsync(options.AttemptTimeout, time, stop).ConfigureAwait(false);
-            }
-            catch (Exception error) when (!stop.IsCancellationRequested)
-            {
-                LogLoadUnknown(logger, site, error.Message);
-            }
-
-            state.Loaded(index, busy);
+            busy = await ClusterLoad.AskAsync(client).WaitAsync(options.AttemptTimeout, time, stop).ConfigureAwait(false);
         }
+        catch (Exception error) when (!stop.IsCancellationRequested)
+        {
+            LogLoadUnknown(logger, site, error.Message);
+        }
+
+        state.Loaded(index, busy);
     }
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "a probe of site {Site} failed: {Reason}")]

@@ -31,22 +31,22 @@ internal sealed partial class SiloRouter(SiteId site, MultiClusterClientOptions 
     public Task Invoke(IOutgoingGrainCallContext context) => _buckets is { } buckets ? SendAsync(context, buckets) : context.Invoke();
 
     /// <summary>Keeps asking the silos what they have, while there are calls that gain by it.</summary>
-    public async Task RunAsync(ConnectedCluster cluster, CancellationToken stop)
-    {
-        using var timer = new PeriodicTimer(options.GatewayRefreshPeriod, time);
-        while (_buckets is { } buckets && await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
-        {
-            var connected = cluster.Gateways.Connected;
-            if (!Interlocked.Exchange(ref _isUsed, false) || connected == 0)
-            {
-                _silos = SiloConnections.None;
-                continue;
-            }
+    public Task RunAsync(ConnectedCluster cluster, CancellationToken stop) => _buckets is { } buckets
+        ? new Periodic(options.GatewayRefreshPeriod, time).RunAsync(token => RefreshAsync(cluster, buckets, token), stop)
+        : Task.CompletedTask;
 
-            // One more than there are connections, so that the client connects to a silo that has joined.
-            var asked = Enumerable.Range(0, connected + 1).Select(key => AskNextAsync(cluster.Client, buckets, key, stop));
-            _silos = new(await Task.WhenAll(asked).ConfigureAwait(false));
+    private async Task RefreshAsync(ConnectedCluster cluster, SenderBuckets buckets, CancellationToken stop)
+    {
+        var connected = cluster.Gateways.Connected;
+        if (!Interlocked.Exchange(ref _isUsed, false) || connected == 0)
+        {
+            _silos = SiloConnections.None;
+            return;
         }
+
+        // One more than there are connections, so that the client connects to a silo that has joined.
+        var asked = Enumerable.Range(0, connected + 1).Select(key => AskNextAsync(cluster.Client, buckets, key, stop));
+        _silos = new(await Task.WhenAll(asked).ConfigureAwait(false));
     }
 
     private async Task SendAsync(IOutgoingGrainCallContext context, SenderBuckets buckets)

@@ -22,11 +22,8 @@ internal sealed partial class PeerClasses(
     private readonly Lock _gate = new();
     private Task _asking = Task.CompletedTask;
 
-    public async Task RunAsync(CancellationToken stop)
-    {
-        using var timer = SharedTicks.Every(TimeSpan.FromSeconds(1), ownership.Clock);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false)) await RefreshAsync().ConfigureAwait(false);
-    }
+    public Task RunAsync(CancellationToken stop) =>
+        new Periodic(TimeSpan.FromSeconds(1), ownership.Clock).RunAsync(_ => RefreshAsync(), stop);
 
     /// <summary>Completes at once, unless a site that can be reached has silos whose classes are not known. Never throws.</summary>
     public Task RefreshAsync()

@@ -33,7 +33,7 @@ internal sealed partial class FarSiteGrain(IServiceProvider services, ILogger<Fa
     {
         var stop = _ending.Token;
         using (ExecutionContext.SuppressFlow())
-            _running = Task.WhenAll(Task.Run(() => FollowAsync(stop), stop), Task.Run(() => MirrorAsync(stop), stop));
+            _running = Task.WhenAll(Task.Run(() => FollowAsync(stop), stop), new Periodic(MirrorEvery, Time).RunAsync(MirrorAsync, stop));
         _running.Ignore();
         return Task.CompletedTask;
     }
@@ -111,17 +111,13 @@ internal sealed partial class FarSiteGrain(IServiceProvider services, ILogger<Fa
     /// <summary>Beside the rounds, which must not wait for the city's arbiter.</summary>
     private async Task MirrorAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(MirrorEvery, Time);
-        while (await timer.WaitForNextTickAsync(stop))
+        try
         {
-            try
-            {
-                if (_term is { } term) await term.MirrorAsync(stop);
-            }
-            catch (ActiveActiveException error)
-            {
-                LogNotMirrored(logger, error.Message);
-            }
+            if (_term is { } term) await term.MirrorAsync(stop);
+        }
+        catch (ActiveActiveException error)
+        {
+            LogNotMirrored(logger, error.Message);
         }
     }
 

@@ -44,14 +44,13 @@ internal sealed class FarSiteRuntime(
         silo.AddGrainService<FeedService>();
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        IsHere ? new Periodic(WakeEvery, time).RunAsync(WakeFollowerAsync, stoppingToken) : Task.CompletedTask;
+
+    private async Task WakeFollowerAsync(CancellationToken stop)
     {
-        if (!IsHere) return;
-        var (grains, silos) = (services.GetRequiredService<IGrainFactory>(), services.GetRequiredService<ISiloStatusOracle>());
-        using var timer = new PeriodicTimer(WakeEvery, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            if (silos.CurrentStatus == SiloStatus.Active)
-                await ((Task)grains.GetGrain<IFarSiteGrain>(0).GetAsync().WaitAsync(stoppingToken))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (services.GetRequiredService<ISiloStatusOracle>().CurrentStatus != SiloStatus.Active) return;
+        var follower = services.GetRequiredService<IGrainFactory>().GetGrain<IFarSiteGrain>(0);
+        await ((Task)follower.GetAsync().WaitAsync(stop)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -22,12 +22,8 @@ internal sealed partial class OwnerGossip(IServiceProvider services, Serializer<
 
     private TimeSpan Interval => Engine.Options.Timings.RenewEvery;
 
-    public async Task RunAsync(CancellationToken stop)
-    {
-        using var timer = SharedTicks.Every(Interval, Engine.Clock);
-        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
-            if (Engine.IsArbiterAway) await AskAllAsync(stop).ConfigureAwait(false);
-    }
+    public Task RunAsync(CancellationToken stop) =>
+        new Periodic(Interval, Engine.Clock).RunAsync(token => Engine.IsArbiterAway ? AskAllAsync(token) : Task.CompletedTask, stop);
 
     /// <summary>The records that have a later epoch here than in the question.</summary>
     public GossipMessage Answer(GossipMessage question)

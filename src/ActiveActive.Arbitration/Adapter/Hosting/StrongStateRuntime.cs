@@ -243,11 +243,7 @@ internal sealed partial class StrongStateRuntime : IGroupOwnership, ILifecyclePa
         }
     }
 
-    private async Task TickAsync()
-    {
-        using var timer = SharedTicks.Every(Engine.Options.TickEvery, Engine.Clock);
-        while (await timer.WaitForNextTickAsync(_stopping.Token).ConfigureAwait(false)) Engine.Tick();
-    }
+    private Task TickAsync() => new Periodic(Engine.Options.TickEvery, Engine.Clock).RunAsync(Engine.Tick, _stopping.Token);
 
     private async Task ObserveAsync()
     {

@@ -69,11 +69,11 @@ internal sealed partial class FormerReminders(
         return Task.CompletedTask;
     }
 
-    private async Task WatchAsync()
+    private Task WatchAsync()
     {
         var began = Clock.GetTimestamp();
         var mayWarn = shared.Types.Values.Contains(true);
-        while (!_stopping.IsCancellationRequested)
+        return new Periodic(LookEvery, Clock) { RunsAtOnce = true }.RunAsync(async _ =>
         {
             if (standIn.IsServiceOutdated) await RefreshServiceAsync();
             if (mayWarn && shared.HaveLeft == false && Clock.GetElapsedTime(began) > WarnAfter)
@@ -84,8 +84,7 @@ internal sealed partial class FormerReminders(
 
             lock (_gate)
                 if (Clock.GetElapsedTime(_askedAt) > KeepRows) _rows = null;
-            await Task.Delay(LookEvery, Clock, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        }, _stopping.Token);
     }
 
     /// <summary>By itself the service reads its table every five minutes. Told of a new range, even the same one, it does now.</summary>

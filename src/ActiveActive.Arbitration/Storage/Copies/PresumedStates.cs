@@ -65,17 +65,14 @@ internal sealed partial class PresumedStates(IStateHost engine, OtherCopies othe
     /// <summary>Looks such states up once the other stores are back, so that no grain goes on reading one as empty.</summary>
     /// <param name="restart">Ends a group's activations, and has it loaded anew.</param>
     /// <param name="stopping">Ends it.</param>
-    public async Task RunAsync(Func<GroupId, Task> restart, CancellationToken stopping)
-    {
-        while (true)
+    public Task RunAsync(Func<GroupId, Task> restart, CancellationToken stopping) =>
+        new Periodic(LookEvery, engine.Clock).RunAsync(async stop =>
         {
-            await Task.Delay(LookEvery, engine.Clock, stopping).ConfigureAwait(false);
             var groups = engine.Read(silo => silo.Held.Values.ToArray());
             foreach (var held in groups.Where(held => held is { IsServing: true, Cells.Presumed: not [] } && others.ReachesAll(held)))
-                if (!await CheckAllAsync(held).WaitAsync(stopping).ConfigureAwait(false))
-                    await restart(held.Group).WaitAsync(stopping).ConfigureAwait(false);
-        }
-    }
+                if (!await CheckAllAsync(held).WaitAsync(stop).ConfigureAwait(false))
+                    await restart(held.Group).WaitAsync(stop).ConfigureAwait(false);
+        }, stopping);
 
     /// <summary>A cell of the group itself gets a name that nothing reads.</summary>
     private static string KeptNameOf(GroupId group, string cell, int number) =>

@@ -24,6 +24,7 @@ internal sealed partial class FailoverDriver(
     private readonly ILogger _logger = logger;
     private volatile FailoverLook? _seen;
     private string _trouble = "";
+    private long _ticks;
 
     /// <summary>The last observation; null before the first.</summary>
     public FailoverLook? Seen => _seen;
@@ -57,22 +58,19 @@ internal sealed partial class FailoverDriver(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new Periodic(Period, time) { OnError = OnError }.RunAsync(TickAsync, stoppingToken);
+
+    private async Task TickAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(Period, time);
-        for (var look = 0; await timer.WaitForNextTickAsync(stoppingToken); look++)
-        {
-            if (IsIdle && look % IdleLooks != 0) continue;
-            try
-            {
-                await LookAsync(stoppingToken);
-                _trouble = "";
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                if (error.Message != _trouble) LogNotDecided(_trouble = error.Message);
-            }
-        }
+        if (_ticks++ % IdleLooks != 0 && IsIdle) return;
+        await LookAsync(stop);
+        _trouble = "";
+    }
+
+    private void OnError(Exception error)
+    {
+        if (error.Message != _trouble) LogNotDecided(_trouble = error.Message);
     }
 
     private async Task LookAsync(CancellationToken stop)

@@ -31,22 +31,8 @@ internal sealed partial class TakeOverAudit(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(Period, time);
-        do
-        {
-            try
-            {
-                await LookAsync(stoppingToken);
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogFailed(error);
-            }
-        }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new Periodic(Period, time) { RunsAtOnce = true, OnError = LogFailed }.RunAsync(LookAsync, stoppingToken);
 
     [LoggerMessage(EventId = 1, Level = LogLevel.Warning,
         Message = "forced takeovers could not be copied to the audit log; retrying")]

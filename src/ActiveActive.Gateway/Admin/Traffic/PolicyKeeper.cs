@@ -205,26 +205,25 @@ internal sealed partial class PolicyFollower(AgreedPolicy agreed, PolicyKeeper p
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(700);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Period, time);
         var (trouble, refused) = (agreed.Trouble, "");
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        return new Periodic(Period, time).RunAsync(async stop =>
         {
             try
             {
-                await policies.FollowAsync(stoppingToken);
+                await policies.FollowAsync(stop);
             }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
+            catch (Exception error) when (!stop.IsCancellationRequested)
             {
                 if (error.Message != refused) LogNotFollowed(logger, refused = error.Message);
             }
 
-            if ((agreed.Trouble is null) == (trouble is null)) continue;
+            if ((agreed.Trouble is null) == (trouble is null)) return;
             trouble = agreed.Trouble;
             if (trouble is null) LogAgreed(logger);
             else LogAway(logger, trouble);
-        }
+        }, stoppingToken);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "the arbiter's traffic policy was not adopted: {Reason}")]

@@ -32,22 +32,14 @@ internal sealed partial class ShiftDriver(
     private readonly HashSet<string> _returned = new(StringComparer.Ordinal);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new Periodic(Period, time) { OnError = error => LogNotCarriedOn(error.Message) }.RunAsync(TickAsync, stoppingToken);
+
+    private async Task TickAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(Period, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            try
-            {
-                if (policies.Policy.Shift is { Phase: ShiftPhase.Running } running) await CarryOnAsync(running, stoppingToken);
-                else if (policies.Policy.Shift is { Phase: ShiftPhase.WentBack, MovesGroups: true } back && !_returned.Contains(back.Id)
-                    && time.GetUtcNow() - back.Since < ReturnsWithin && await MoveGroupsAsync(back, stoppingToken)) _returned.Add(back.Id);
-            }
-            catch (Exception error) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotCarriedOn(error.Message);
-            }
-        }
+        if (policies.Policy.Shift is { Phase: ShiftPhase.Running } running) await CarryOnAsync(running, stop);
+        else if (policies.Policy.Shift is { Phase: ShiftPhase.WentBack, MovesGroups: true } back && !_returned.Contains(back.Id)
+            && time.GetUtcNow() - back.Since < ReturnsWithin && await MoveGroupsAsync(back, stop)) _returned.Add(back.Id);
     }
 
     private async Task CarryOnAsync(TrafficShift shift, CancellationToken stop)
