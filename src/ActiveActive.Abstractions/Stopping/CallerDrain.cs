@@ -40,14 +40,8 @@ internal static class CallerDrain
 
     /// <summary>The same, for a caller that counts its calls itself.</summary>
     /// <returns>0 as soon as they have ended; else how many are left after a while.</returns>
-    public static async Task<long> AnswerAsync(Func<long> count, TimeProvider time)
-    {
-        var began = time.GetTimestamp();
-        long open;
-        while ((open = count()) > 0 && time.GetElapsedTime(began) < AnswerWithin)
-            await Task.Delay(LookEvery, time, CancellationToken.None).ConfigureAwait(false);
-        return open;
-    }
+    public static Task<long> AnswerAsync(Func<long> count, TimeProvider time) =>
+        new Polling(time, AnswerWithin, LookEvery).UntilAsync(() => Task.FromResult(count()), open => open <= 0, CancellationToken.None);
 }
 
 /// <summary>A call that Orleans has no answer to yet.</summary>

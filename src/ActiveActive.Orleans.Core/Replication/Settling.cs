@@ -8,15 +8,10 @@ internal static class Settling
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
     /// <returns>Whether all that were acknowledged before the call have arrived in time.</returns>
-    public static async Task<bool> WaitAsync(IGrainFactory grains, TimeProvider time, TimeSpan patience)
+    public static Task<bool> WaitAsync(IGrainFactory grains, TimeProvider time, TimeSpan patience)
     {
-        var (now, began) = (time.GetUtcNow(), time.GetTimestamp());
-        while (await grains.GetGrain<ISettledGrain>(0).GetAsync() is not { } settled || settled.Until < now)
-        {
-            if (time.GetElapsedTime(began) > patience) return false;
-            await Task.Delay(LookEvery, time);
-        }
-
-        return true;
+        var now = time.GetUtcNow();
+        return new Polling(time, patience, LookEvery).UntilAsync(
+            async () => await grains.GetGrain<ISettledGrain>(0).GetAsync() is { } settled && settled.Until >= now, CancellationToken.None);
     }
 }

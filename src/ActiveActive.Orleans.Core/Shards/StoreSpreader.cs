@@ -66,15 +66,12 @@ internal sealed partial class StoreSpreader(
 
     private async Task WhenComparedAsync(ReplicatedStore store, LayoutMove move, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
+        var polling = new Polling(time, UsualComparison, LookEvery);
         foreach (var peer in sites.Needed(settings.Peers))
             foreach (var partition in move.Numbers)
-                while ((await store.Inbox.ReadAsync(partition, peer, cancellationToken)).NeedsState)
-                {
-                    if (time.GetElapsedTime(began) > UsualComparison)
-                        throw new SiteUnavailableException($"partition {partition} has not been compared with site {peer} yet.");
-                    await Task.Delay(LookEvery, time, cancellationToken);
-                }
+                if (!await polling.UntilAsync(
+                    async () => !(await store.Inbox.ReadAsync(partition, peer, cancellationToken)).NeedsState, cancellationToken))
+                    throw new SiteUnavailableException($"partition {partition} has not been compared with site {peer} yet.");
     }
 
     [LoggerMessage(1, LogLevel.Information, "moving {Move}: {Phase}")]

@@ -232,10 +232,9 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _loop.ConfigureAwait(false);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(LookEvery);
-        while (Volatile.Read(ref _underWay) > 0 && !limit.IsCancellationRequested)
-            await Task.Delay(ShortPause, Engine.Clock, CancellationToken.None).ConfigureAwait(false);
+        await new Polling(Engine.Clock, LookEvery, ShortPause)
+            .UntilAsync(() => Volatile.Read(ref _underWay) == 0 || cancellationToken.IsCancellationRequested, CancellationToken.None)
+            .ConfigureAwait(false);
     }
 
     private async Task RunAsync()

@@ -69,14 +69,10 @@ internal sealed class DrillHands(
             MovesGroups = step.WithGroups, Limits = step.Limits, Since = time.GetUtcNow(),
         };
         await ShiftEndpoints.BeginAsync($"drill:{drill}", new ShiftRequest(shift, IsForced: false), policies, clusters, stop);
-        while (true)
-        {
-            if (policies.Policy.Shift is not { } now || now.Id != shift.Id)
-                throw new ConflictException("somebody else shifted traffic meanwhile.");
-            if (now.Phase == ShiftPhase.Done) return;
-            if (now.Phase != ShiftPhase.Running) throw new ConflictException($"the shift to site {step.To} did not go through: {now.Why}.");
-            await Task.Delay(Pause, time, stop);
-        }
+        var last = await new Polling(time, Pause).UntilAsync(
+            () => Task.FromResult(policies.Policy.Shift), now => now?.Id != shift.Id || now.Phase != ShiftPhase.Running, stop);
+        if (last?.Id != shift.Id) throw new ConflictException("somebody else shifted traffic meanwhile.");
+        if (last.Phase != ShiftPhase.Done) throw new ConflictException($"the shift to site {step.To} did not go through: {last.Why}.");
     }
 
     /// <summary>Hands groups over.</summary>

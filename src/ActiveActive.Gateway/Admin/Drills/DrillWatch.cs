@@ -99,14 +99,8 @@ internal sealed partial class DrillWatch(
             var left = await hands.RestoreAsync(
                 run, fault => journal.Note(DrillEventKind.Fault, $"{fault.Kind} {fault.Target} is over"),
                 trouble => journal.Note(DrillEventKind.Seen, trouble), stop.Token);
-            var began = time.GetTimestamp();
-            while (await hands.MissingAsync(run.Silos, stop.Token) is { } missing)
-            {
-                if (time.GetElapsedTime(began) > Recovering) return left ?? missing;
-                await Task.Delay(Look, time, stop.Token);
-            }
-
-            return left;
+            var missing = await new Polling(time, Recovering, Look).WhileAsync(() => hands.MissingAsync(run.Silos, stop.Token), stop.Token);
+            return left ?? missing;
         }
         catch (OperationCanceledException) when (journal.GivenUp.IsCancellationRequested)
         {
