@@ -66,7 +66,7 @@ internal sealed partial class SharingAgreement(
         try
         {
             foreach (var peer in settings.Peers)
-                if (await FindAsync(peer, Shared, PerSite, cancellationToken) is { } type
+                if (Find(await ReadNotesAsync(peer, cancellationToken), Shared, PerSite) is { } type
                     && await Engine.Sites.FindRunningAsync(await SessionsOfAsync(peer, cancellationToken), cancellationToken)
                         is [_, ..])
                     throw new StrongStateSetupException(
@@ -87,8 +87,8 @@ internal sealed partial class SharingAgreement(
             _isRecorded = true;
             var found = new List<Concern>();
             foreach (var peer in peers)
-                if ((await FindAsync(peer, PerSite, Shared, cancellationToken)
-                    ?? await FindAsync(peer, Shared, PerSite, cancellationToken)) is { } type
+                if (await ReadNotesAsync(peer, cancellationToken) is var notes
+                    && (Find(notes, PerSite, Shared) ?? Find(notes, Shared, PerSite)) is { } type
                     && await SessionsOfAsync(peer, cancellationToken) is [_, ..])
                     found.Add(new(
                         "SharingDiffers", peer.Value,
@@ -110,10 +110,12 @@ internal sealed partial class SharingAgreement(
         await _notes.ExchangeSharingAsync(settings.Site, gone.ToDictionary(type => type, _ => Neither), cancellationToken);
     }
 
-    /// <summary>A grain type that is one way there and another here; null if there is none.</summary>
-    private async Task<string?> FindAsync(SiteId peer, string there, string here, CancellationToken cancellationToken) =>
-        (await _notes.ExchangeSharingAsync(peer, new Dictionary<string, string>(), cancellationToken))
-            .Where(type => type.Value == there && Own.GetValueOrDefault(type.Key) == here).Select(type => type.Key)
+    private Task<Dictionary<string, string>> ReadNotesAsync(SiteId peer, CancellationToken cancellationToken) =>
+        _notes.ExchangeSharingAsync(peer, new Dictionary<string, string>(), cancellationToken);
+
+    /// <summary>A grain type that is one way in a peer's notes and another here; null if there is none.</summary>
+    private string? Find(Dictionary<string, string> notes, string there, string here) =>
+        notes.Where(type => type.Value == there && Own.GetValueOrDefault(type.Key) == here).Select(type => type.Key)
             .Min(StringComparer.Ordinal);
 
     private async Task<IReadOnlyList<SeenSession>> SessionsOfAsync(SiteId peer, CancellationToken cancellationToken) =>
