@@ -2,7 +2,6 @@ using System.Runtime.ExceptionServices;
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.CodeGeneration;
-using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
@@ -80,41 +79,5 @@ internal sealed class ApplicationBoundary(IIncomingGrainCallFilter[] theirs, Dee
         return filters is not [] && (grain is StrongRelay || OwnCalls.Includes(context.Request))
             ? Array.FindAll(filters, OwnCalls.AreSeenBy)
             : filters;
-    }
-}
-
-/// <summary>The same for <c>OnActivateAsync</c>, which has the request context of the first call before any filter has run.</summary>
-internal sealed class ActivationBoundary(IServiceProvider services) : IConfigureGrainTypeComponents, ILifecycleObserver
-{
-    private StrongActivations Activations => field ??= services.GetRequiredService<StrongActivations>();
-
-    public void Configure(GrainType grainType, GrainProperties properties, GrainTypeSharedContext shared)
-    {
-        if (services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grainType, out var found) && !GrainSharing.IsOfRuntime(found)
-            && shared.GetComponent<IGrainActivator>() is { } grains)
-            shared.SetComponent<IGrainActivator>(new Activator(grains, this));
-    }
-
-    public Task OnStart(CancellationToken cancellationToken = default)
-    {
-        SiloInternals.RemoveInPlace(CallSource.Key);
-        if (HiddenContext.FindShown() is not { } entries) return Task.CompletedTask;
-        foreach (var entry in entries) SiloInternals.RemoveInPlace(entry.Key);
-        Activations.Running?.StartingContext = entries;
-        return Task.CompletedTask;
-    }
-
-    public Task OnStop(CancellationToken cancellationToken = default) => Task.CompletedTask;
-
-    private sealed class Activator(IGrainActivator grains, ActivationBoundary boundary) : IGrainActivator
-    {
-        public object CreateInstance(IGrainContext context)
-        {
-            // Our states are loaded by then, and have read what is meant for them.
-            context.ObservableLifecycle.Subscribe(nameof(ActivationBoundary), GrainLifecycleStage.SetupState + 1, boundary);
-            return grains.CreateInstance(context);
-        }
-
-        public ValueTask DisposeInstance(IGrainContext context, object instance) => grains.DisposeInstance(context, instance);
     }
 }
