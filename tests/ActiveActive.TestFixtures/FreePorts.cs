@@ -1,4 +1,4 @@
-using ActiveActive.Store.InMemory;
+using ActiveActive.Silo.InMemory;
 
 namespace ActiveActive.Tests;
 

@@ -8,7 +8,6 @@ using ActiveActive.Protocol.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.SiteLink.InMemory;
 using ActiveActive.Store;
-using ActiveActive.Store.InMemory;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActiveActive.Silo.InMemory;

@@ -1,5 +1,5 @@
+using ActiveActive.Silo.InMemory;
 using ActiveActive.Simulation.Judging;
-using ActiveActive.Store.InMemory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

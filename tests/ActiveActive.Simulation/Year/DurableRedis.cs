@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ActiveActive.Store.InMemory;
+using ActiveActive.Silo.InMemory;
 
 namespace ActiveActive.Simulation.Year;
 

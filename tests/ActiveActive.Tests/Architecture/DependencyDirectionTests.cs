@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Xml.Linq;
 
 namespace ActiveActive.Tests.Architecture;
 
@@ -27,6 +28,17 @@ public sealed class DependencyDirectionTests
                      from grant in library.GetCustomAttributes<InternalsVisibleToAttribute>()
                      where shop.Contains(grant.AssemblyName)
                      select $"{library.GetName().Name} to {grant.AssemblyName}");
+    }
+
+    /// <summary>Each grant makes all of a project's internals a contract. Lower the number when one goes.</summary>
+    [Fact]
+    public void Grants_OfInternalsBetweenProductProjects_DoNotGrow()
+    {
+        var projects = Repository.Sources();
+        var grants = Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.csproj", SearchOption.AllDirectories)
+            .SelectMany(file => XDocument.Load(file).Descendants("InternalsVisibleTo"));
+
+        Assert.Equal(66, grants.Count(grant => projects.ContainsKey(grant.Attribute("Include")!.Value)));
     }
 
     [Theory]

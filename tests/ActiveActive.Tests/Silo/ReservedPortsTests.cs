@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActiveActive.Silo;
-using ActiveActive.Store.InMemory;
+using ActiveActive.Silo.InMemory;
 
 namespace ActiveActive.Tests.Silo;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using ActiveActive.Silo;
-using ActiveActive.Store.InMemory;
+using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

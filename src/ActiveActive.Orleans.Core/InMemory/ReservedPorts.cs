@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActiveActive.Store.InMemory;
+namespace ActiveActive.Silo.InMemory;
 
 /// <summary>Loopback ports for servers that bind them later, and again when they restart. Thread-safe.</summary>
 /// <remarks>
