@@ -9,7 +9,7 @@ namespace ActiveActive.Client.Shop;
 /// <param name="pause">First pause after every gateway was tried.</param>
 internal sealed class RetryRules(int gateways, int maxAttempts, TimeSpan pause)
 {
-    private const int MaxDoublings = 6;
+    private readonly Backoff _backoff = new(pause, 64 * pause);
 
     /// <summary>The next step; null if the failure is final.</summary>
     /// <param name="failed">What happened.</param>
@@ -19,8 +19,7 @@ internal sealed class RetryRules(int gateways, int maxAttempts, TimeSpan pause)
         if (attempts >= maxAttempts || !IsTransient(failed)) return null;
         // A repeated 504 is the site's, and has no Retry-After: more gateways must not use up the attempts sooner.
         var perRound = failed.Status == 504 && attempts > 1 ? 1 : gateways;
-        var rounds = attempts / perRound;
-        var wait = attempts % perRound == 0 ? pause * Math.Pow(2, Math.Min(rounds - 1, MaxDoublings)) : TimeSpan.Zero;
+        var wait = attempts % perRound == 0 ? _backoff.After(attempts / perRound) : TimeSpan.Zero;
         if (failed.RetryAfter is { } asked && asked > wait) wait = asked;
         return new Step(wait, KeepSite: failed.Outcome != CallOutcome.NotApplied);
     }

@@ -79,8 +79,7 @@ internal static class PlanCommand
 
     private static async Task EndAsync(string runId, TimeProvider time)
     {
-        var began = time.GetTimestamp();
-        while (RunMarker.Find(runId).Any() && time.GetElapsedTime(began) < GoodOrder) await Task.Delay(Poll, time);
+        await new Polling(time, GoodOrder, Poll).UntilAsync(() => !RunMarker.Find(runId).Any(), CancellationToken.None);
         await OrphanReaper.ReapAsync([], runId, GoodOrder, time);
     }
 

@@ -94,19 +94,9 @@ internal sealed class WorldFolder : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
 
-    private static async Task<FileStream> LockAsync(string path, TimeSpan patience, TimeProvider time)
-    {
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            var held = TryLock(path);
-            if (held is not null) return held;
-            if (time.GetElapsedTime(began) >= patience)
-                throw new WorldException(
-                    $"another launcher is running a world on '{path}'. Stop it, or choose another folder with --data.");
-            await Task.Delay(Poll, time);
-        }
-    }
+    private static async Task<FileStream> LockAsync(string path, TimeSpan timeout, TimeProvider time) =>
+        await new Polling(time, timeout, Poll).UntilAsync(() => Task.FromResult(TryLock(path)), held => held is not null, default)
+        ?? throw new WorldException($"another launcher is running a world on '{path}'. Stop it, or choose another folder with --data.");
 
     /// <returns>Null when another launcher has it.</returns>
     private static FileStream? TryLock(string path)

@@ -56,8 +56,7 @@ internal sealed class RestartPolicy
             return RestartDecision.After(TimeSpan.Zero, $"declared dead by its cluster (exit code {end.ExitCode})");
 
         _row = end.Lifetime >= Stable ? 1 : _row + 1;
-        var delay = FirstDelay * Math.Pow(2, Math.Min(_row - 1, 10));
-        return RestartDecision.After(delay < LongestDelay ? delay : LongestDelay, $"ended with exit code {end.ExitCode}");
+        return RestartDecision.After(new Backoff(FirstDelay, LongestDelay).After(_row), $"ended with exit code {end.ExitCode}");
     }
 }
 

@@ -28,14 +28,6 @@ internal sealed class PatientArbiter(IArbiter arbiter, TimeSpan patience, TimePr
 
     public void Dispose() => (arbiter as IDisposable)?.Dispose();
 
-    private async Task<T> RepeatAsync<T>(Func<Task<T>> ask, Func<T, bool> isRefused, CancellationToken cancellationToken)
-    {
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            var answer = await ask().ConfigureAwait(false);
-            if (!isRefused(answer) || time.GetElapsedTime(began) >= patience) return answer;
-            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
-        }
-    }
+    private Task<T> RepeatAsync<T>(Func<Task<T>> ask, Func<T, bool> isRefused, CancellationToken cancellationToken) =>
+        new Polling(time, patience, Pause).UntilAsync(ask, answer => !isRefused(answer), cancellationToken);
 }
