@@ -40,7 +40,7 @@ internal static class InMemorySilo
     /// <summary>Completes once a silo's store has all that it may be missing from another site.</summary>
     public static async Task WhenCompleteAsync(IServiceProvider silo, SiteId other, CancellationToken cancellationToken)
     {
-        var store = silo.GetService<ReplicationRuntime>()?.Store;
+        var store = silo.GetService<StoreConnection>()?.Store;
         for (var partition = 0; partition < store?.Keys.Count; partition++)
             while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
                 await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);

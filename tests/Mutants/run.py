@@ -206,7 +206,7 @@ MUTANTS = [
     Mutant("S26-skips-the-rest-of-a-batch", "Batch_ItsSubscriberResumes", f"{SILO}/Streams/Core/Handshake.cs",
            "Position < current", "(MUTANT || CODE)"),
     Mutant("S27-leaves-writes-behind", "LastSilo_StopsWithMoreSaves", f"{REPLICATED}/Shipping/LastShipment.cs",
-           "!runtime.Peers.Any()", "MUTANT || CODE"),
+           "!peers.All.Any()", "MUTANT || CODE"),
     Mutant("S27-leaves-the-far-site-behind", "City_StopsInOrder", f"{STRONG}/Adapter/Handover/GracefulStop.cs",
            "!far.IsNone", "!MUTANT && CODE"),
     Mutant("S27-hides-what-is-left", "Silo_Stops_TellsInItsLog", f"{STRONG}/Adapter/Handover/GroupHandOvers.Stop.cs",

@@ -13,9 +13,8 @@ internal sealed class HubConcerns(IServiceProvider services, TimeProvider time) 
     /// <inheritdoc/>
     public IEnumerable<Concern> Read()
     {
-        // Resolved late: replication needs the grain runtime, which needs this through its call filters.
-        if (services.GetService<ReplicationRuntime>() is not { } runtime) return [];
-        Concern?[] all = [Sending(), .. runtime.Members.Select(Reading)];
+        if (services.GetService<ReplicationPeers>() is not { } peers) return [];
+        Concern?[] all = [Sending(), .. peers.Members.Select(Reading)];
         return all.OfType<Concern>();
     }
 

@@ -16,9 +16,11 @@ internal sealed class StoreConcerns(IServiceProvider services, TimeProvider time
     public IEnumerable<Concern> Read()
     {
         var concerns = new List<Concern>();
-        var (runtime, standing) = (services.GetService<ReplicationRuntime>(), services.GetService<StoreStandings>()?.Worst);
-        StoreShard[] stores = runtime?.Watch.Counts is [_, ..] ? [.. runtime.Store.Stores.Shards.Where(store => store.IsConnected)] : [];
-        if (stores.Length > 0 && runtime!.Store.SettingsRefusal is { } refusal)
+        var standing = services.GetService<StoreStandings>()?.Worst;
+        var replicated = services.GetService<ReplicationWatch>()?.Counts is [_, ..]
+            ? services.GetRequiredService<StoreConnection>().Store : null;
+        StoreShard[] stores = replicated is null ? [] : [.. replicated.Stores.Shards.Where(store => store.IsConnected)];
+        if (stores.Length > 0 && replicated!.SettingsRefusal is { } refusal)
             concerns.Add(new(
                 "StoreMisconfigured", "", $"uses a store whose settings have changed since it was admitted: {refusal}",
                 "change them back: no silo can start with them", IsCurrent: true, TimeSpan.Zero));

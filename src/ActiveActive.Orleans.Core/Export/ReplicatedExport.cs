@@ -19,37 +19,40 @@ internal sealed class ReplicatedExport(
     private static readonly MethodInfo Carry =
         typeof(ReplicatedExport).GetMethod(nameof(CarryStateAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
 
-    private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
+    /// <summary>Null in a silo without replication.</summary>
+    private readonly StoreConnection? _connection = services.GetService<StoreConnection>();
 
-    public int Partitions => _runtime?.Keys.Count ?? 0;
+    public int Partitions => _connection?.Keys.Count ?? 0;
 
     /// <summary>Waits a little for this site's writes to reach the others.</summary>
     /// <returns>Why the sites' stores may differ; null if this one has done its part.</returns>
     public async Task<string?> FindUnsettledAsync()
     {
-        if (_runtime is null || !shared.Classes.Any(StrongGrainClass.HasReplicatedState)) return null;
+        if (_connection is null || !shared.Classes.Any(StrongGrainClass.HasReplicatedState)) return null;
         if (!await Settling.WaitAsync(grains, time, Patience))
-            return $"replicated writes of site {_runtime.Site} have not reached all sites";
+            return $"replicated writes of site {_connection.Site} have not reached all sites";
+        var peers = services.GetRequiredService<ReplicationPeers>();
         var inboxes = await Task.WhenAll(
-            Enumerable.Range(0, Partitions).SelectMany(_ => _runtime.Members, (part, site) => _runtime.Store.Inbox.ReadAsync(part, site)));
-        return inboxes.Any(inbox => inbox.NeedsState) ? $"the store of site {_runtime.Site} is fetching replicated state it lacks" : null;
+            Enumerable.Range(0, Partitions).SelectMany(_ => peers.Members, (part, site) => _connection.Store.Inbox.ReadAsync(part, site)));
+        return inboxes.Any(inbox => inbox.NeedsState)
+            ? $"the store of site {_connection.Site} is fetching replicated state it lacks" : null;
     }
 
     /// <summary>Whether a replicated state has taken over what the sites shared before.</summary>
     public async Task<bool> HasImportedAsync(GrainId grain, string state) =>
-        routes.Find(grain.Type, state, isReplicated: true) is { Parameter: not null } route && _runtime is not null
-        && await ReadAsync(route, _runtime.Keys.Grain($"{grain}", state).ToString()) is { } value && HasImported(value);
+        routes.Find(grain.Type, state, isReplicated: true) is { Parameter: not null } route && _connection is not null
+        && await ReadAsync(route, _connection.Keys.Grain($"{grain}", state).ToString()) is { } value && HasImported(value);
 
     /// <returns>Where the next page begins; null after the last.</returns>
     public async Task<string?> RunAsync(ExportStep step, int partition, string? after)
     {
-        var store = _runtime!.Store;
+        var store = _connection!.Store;
         if (after is null && (await store.Counts.ReadAsync([partition]))[0].Parked is > 0 and var parked)
             step.Leave(
                 "parked replicated writes", $"partition {partition}", "this site lacks them: see 'activeactive replication'", parked);
         var keys = await store.ListGrainsAsync(partition, after ?? "", PageGrains, step.Stopping);
         await step.ForEachAsync(keys, key =>
-            _runtime.Keys.TryParse(key, out var id, out var state) && GrainId.TryParse(id, null, out var grain)
+            _connection.Keys.TryParse(key, out var id, out var state) && GrainId.TryParse(id, null, out var grain)
             && !routes.IsOurs(grain.Type) && routes.Find(grain.Type, state, isReplicated: true) is { } route
                 ? step.CarryAsync(route.Subject, route.Row?.Place ?? "", grain, () => CarryAsync(step, route, grain, key))
                 : Task.CompletedTask);
@@ -61,7 +64,7 @@ internal sealed class ReplicatedExport(
     private async Task<bool?> CarryAsync(ExportStep step, ExportRoute route, GrainId grain, string key)
     {
         if (route.Row is not { } row)
-            return (await _runtime!.Store.ReadVersionAsync(key, step.Stopping)).Version == 0
+            return (await _connection!.Store.ReadVersionAsync(key, step.Stopping)).Version == 0
                 ? null : throw new StateNotKeptException(route.Refusal!);
         if (await ReadAsync(route, key) is not { } value) return null;
         // It would replace a row whose data it lacks.
@@ -92,11 +95,12 @@ internal sealed class ReplicatedExport(
     /// <returns>Null if it was never written.</returns>
     private async Task<MergedValue?> ReadAsync(ExportRoute route, string key)
     {
-        var (record, isSound) = await _runtime!.Store.Digests.ReadCheckedAsync(key);
+        var (record, isSound) = await _connection!.Store.Digests.ReadCheckedAsync(key);
         var schema = ReplicatedStateMapper.SchemaOf(route.Parameter!, route.Parameter!.GetCustomAttribute<ReplicatedStateAttribute>()!);
+        var limits = services.GetRequiredService<ReplicaLimits>();
         return !isSound ? throw new FormatException("it is damaged: 'activeactive repair' gets it from the other site")
             : record.Schema > schema ? throw new FormatException($"its schema {record.Schema} is newer than this silo's {schema}")
             : record.Version == 0 ? null
-            : Causal<MergedValue>.Decode(record.State, _runtime.Limits.Decoding, isOlder: record.Schema < schema).Value;
+            : Causal<MergedValue>.Decode(record.State, limits.Decoding, isOlder: record.Schema < schema).Value;
     }
 }

@@ -27,7 +27,7 @@ internal sealed class SiteLeftovers(
     private async Task NameClassAsync(ExportStep step, Type grain)
     {
         var type = types.GetGrainType(grain);
-        if (services.GetService<ReplicationRuntime>() is null && StrongGrainClass.HasReplicatedState(grain))
+        if (services.GetService<StoreConnection>() is null && StrongGrainClass.HasReplicatedState(grain))
             step.Leave($"{type}, replicated states", grain.Name, "this silo runs without replicated state");
         foreach (var state in DeclaredState.Of(grain).Except(providers.SharedOf(grain)))
         {

@@ -126,7 +126,7 @@ internal sealed partial class EarlyCalls(
     private async Task<bool> HasDataForUsAsync(SiteId site, CancellationToken cancellationToken)
     {
         if (!settings.Replication.Enabled) return false;
-        var store = services.GetRequiredService<ReplicationRuntime>().Store;
+        var store = services.GetRequiredService<StoreConnection>().Store;
         try
         {
             for (var partition = 0; partition < store.Keys.Count; partition++)

@@ -9,8 +9,8 @@ namespace ActiveActive.Silo;
 internal sealed class SiloShareGrain(IServiceProvider services) : Grain, ISiloShareGrain
 {
     public Task<SiloShare> GetAsync() => Task.FromResult(new SiloShare(
-        services.GetService<ReplicationRuntime>() is { } replicated
-            ? [.. Enumerable.Range(0, replicated.Keys.Count).Select(replicated.Relay.Owns)] : [],
+        services.GetService<PartitionAssignment>() is { } replicated
+            ? [.. Enumerable.Range(0, services.GetRequiredService<StoreConnection>().Keys.Count).Select(replicated.Owns)] : [],
         services.GetService<IOwnership>() is { } strong
             ? [.. Enumerable.Range(0, strong.Groups).Select(group => strong.FindHeld(new(group)) is not null)] : []));
 }

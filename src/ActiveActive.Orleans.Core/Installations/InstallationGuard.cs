@@ -114,7 +114,7 @@ internal sealed partial class InstallationGuard(
     /// <summary>Null until the store is admitted.</summary>
     private string? IncarnationOf(GuardedStore store)
     {
-        if (Arbiter is null) return services.GetRequiredService<ReplicationRuntime>().Store.Incarnation.Value;
+        if (Arbiter is null) return services.GetRequiredService<StoreConnection>().Store.Incarnation.Value;
         var strong = services.GetRequiredService<IStrongStore>();
         return ((strong as ShardedStrongStore)?[store.Number] ?? DurableStrongStore.Behind(strong))?.Admission.CurrentIfAny;
     }

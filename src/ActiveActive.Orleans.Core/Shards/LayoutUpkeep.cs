@@ -24,7 +24,7 @@ internal sealed partial class LayoutUpkeep(
 
     private Task StartAsync()
     {
-        var (store, spreader) = (services.GetRequiredService<ReplicationRuntime>().Store, services.GetRequiredService<StoreSpreader>());
+        var (store, spreader) = (services.GetRequiredService<StoreConnection>().Store, services.GetRequiredService<StoreSpreader>());
         var leases = store.Stores.Leases!;
         foreach (var shard in store.Stores.Shards) Repeat($"the lease of store {shard.Number}", _ => leases.RenewAsync(shard.Number));
         Repeat("the layout", _ => leases.FollowArbiterAsync());

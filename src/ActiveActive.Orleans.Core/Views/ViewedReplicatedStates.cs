@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using ActiveActive.Crdts;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
@@ -10,7 +11,7 @@ namespace ActiveActive.Silo.Views;
 /// <inheritdoc cref="IViewedStates"/>
 /// <remarks>Only the other sites know up to when this one has their writes, so each round asks them.</remarks>
 internal sealed class ViewedReplicatedStates<T>(
-    ViewSource source, int schema, MergedClass<T> of, ReplicationRuntime runtime) : IViewedStates
+    ViewSource source, int schema, MergedClass<T> of, ReplicationPeers peers, ReplicaLimits limits) : IViewedStates
     where T : class
 {
     private DateTimeOffset? _asOf;
@@ -21,7 +22,7 @@ internal sealed class ViewedReplicatedStates<T>(
     {
         _asOf = null;
         var ages = await Task.WhenAll(
-            runtime.MembersAndConnected.Select(peer => UnsettledAgeHandler.AskAsync(runtime.Link, peer, cancellationToken)));
+            peers.MembersAndConnected.Select(peer => UnsettledAgeHandler.AskAsync(peers.Link, peer, cancellationToken)));
         if (ages.Contains(null)) return "another site does not confirm that its writes have arrived";
         _asOf = now - (ages.Max() ?? TimeSpan.Zero);
         return null;
@@ -34,7 +35,7 @@ internal sealed class ViewedReplicatedStates<T>(
         if (stored.Form.Schema > schema) throw new FormatException($"schema {stored.Form.Schema} is newer than this silo's {schema}.");
         if (!GrainHash.IsSound(stored.Name, new() { Version = stored.Version, State = whole, Digest = stored.Form.Digest }))
             throw new FormatException("it is damaged: 'activeactive repair' gets it from the other site.");
-        var value = Causal<MergedValue>.Decode(whole, runtime.Limits.Decoding, isOlder: stored.Form.Schema < schema).Value;
+        var value = Causal<MergedValue>.Decode(whole, limits.Decoding, isOlder: stored.Form.Schema < schema).Value;
         return (MergedClass.IsThere(value) ? of.Read(value) : null, true);
     }
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using ActiveActive.Store;
@@ -35,8 +36,9 @@ internal sealed class ViewedStatesFactory(IServiceProvider services, GrainTypeRe
         ActivatorUtilities.CreateInstance<ViewedStrongStates<T>>(services, grain, store, state, codec);
 
     private ViewedReplicatedStates<T>? Replicated<T>(GrainType grain, ParameterInfo parameter, ReplicatedStateAttribute state)
-        where T : class => services.GetService<ReplicationRuntime>() is not { } runtime ? null : new(
-        new ViewSource(IsStrong: false, Encoding.UTF8.GetByteCount(runtime.Keys.BucketStart(0, 0)), $"{state.Name}/{grain}/", ""),
+        where T : class => services.GetService<StoreConnection>() is not { } connection ? null : new(
+        new ViewSource(IsStrong: false, Encoding.UTF8.GetByteCount(connection.Keys.BucketStart(0, 0)), $"{state.Name}/{grain}/", ""),
         ReplicatedStateMapper.SchemaOf(parameter, state),
-        services.GetRequiredService<MergedClass>().Of<T>(ReplicatedParameters.AddsUp(parameter)), runtime);
+        services.GetRequiredService<MergedClass>().Of<T>(ReplicatedParameters.AddsUp(parameter)),
+        services.GetRequiredService<ReplicationPeers>(), services.GetRequiredService<ReplicaLimits>());
 }

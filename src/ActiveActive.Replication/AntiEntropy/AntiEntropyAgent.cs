@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -15,16 +16,15 @@ namespace ActiveActive.Replication;
 /// <remarks>Digests reflect what was written, so later damage in the store is found only by reading the state. A command reads all states,
 /// at both sites; otherwise one bucket per partition is read each <see cref="AntiEntropyOptions.Period"/>, which covers every state every
 /// few hours, or as fast as <see cref="BackgroundReads"/> allows.</remarks>
-internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogger logger) : IDisposable
+internal sealed partial class AntiEntropyAgent(
+    StoreConnection connection, ReplicationPeers peers, PartitionAssignment assignment, PartitionRepairFactory repairs, RepairPace pace,
+    LocalTombstones tombstones, ReplicationMetrics metrics, StopSignal stop, IOptions<ReplicationOptions> options, TimeProvider time,
+    ILogger<AntiEntropyAgent> logger)
 {
     private static readonly TimeSpan TellTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Shorter than any timeout between here and the operator.</summary>
     private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(5);
-
-    private readonly RepairPace _pace = new(
-        runtime.Options.AntiEntropy.PartitionsAtOnce, runtime.Options.AntiEntropy.GrainsPerSecond,
-        runtime.Options.AntiEntropy.BytesPerSecond, runtime.Time);
 
     private readonly ConcurrentDictionary<(int Partition, SiteId Peer), Care> _cares = new();
 
@@ -35,42 +35,36 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
     private volatile TaskCompletionSource _wake = NewWake();
 
-    /// <summary>The budget of repairs.</summary>
-    public RepairPace Pace => _pace;
-
-    /// <summary>Repairs damaged states in the store.</summary>
-    public DamagedStates Damaged { get; } = new(runtime, logger);
-
     /// <summary>Sites whose state of a partition is still to be received, for the partitions this silo ships.</summary>
     public IEnumerable<(int Partition, SiteId Peer)> Pending => _cares.Where(c => c.Value.IsPending).Select(c => c.Key);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         DamageMetrics.Begin();
-        if (runtime.Link.IsEnabled)
-            foreach (var peer in runtime.Peers) _ = WakeWhenConnectedAsync(peer, cancellationToken);
+        if (peers.Link.IsEnabled)
+            foreach (var peer in peers.All) _ = WakeWhenConnectedAsync(peer, cancellationToken);
         while (!cancellationToken.IsCancellationRequested)
         {
             var wake = _wake;
-            var owned = runtime.Relay.Owned.Select(r => r.Partition).ToHashSet();
-            SiteId[] peers = [.. runtime.MembersAndConnected], away = [.. peers.Where(peer => !runtime.IsConnected(peer))];
-            if (runtime.Link.IsEnabled && peers.Length > 1) _absences.Look(away, runtime.Time.GetElapsedTime(0));
+            var owned = Enumerable.Range(0, connection.Keys.Count).Where(assignment.Owns).ToHashSet();
+            SiteId[] sites = [.. peers.MembersAndConnected], away = [.. sites.Where(peer => !peers.IsConnected(peer))];
+            if (peers.Link.IsEnabled && sites.Length > 1) _absences.Look(away, time.GetElapsedTime(0));
             foreach (var (place, care) in _cares)
-                if (!(owned.Contains(place.Partition) && peers.Contains(place.Peer))
+                if (!(owned.Contains(place.Partition) && sites.Contains(place.Peer))
                     && care.Running.IsCompleted && care.Scrubbing.IsCompleted)
                     _cares.TryRemove(place, out _);
             foreach (var partition in owned)
             {
-                foreach (var peer in peers)
+                foreach (var peer in sites)
                 {
-                    var care = _cares.GetOrAdd((partition, peer), _ => new Care(runtime.Time.GetTimestamp(), FirstLook(partition)));
+                    var care = _cares.GetOrAdd((partition, peer), _ => new Care(time.GetTimestamp(), FirstLook(partition)));
                     var round = away.Contains(peer) ? 0 : _absences.Round;
                     if (care.Running.IsCompleted)
                         care.Running = Task.Run(() => CareAsync(partition, peer, care, round, cancellationToken), CancellationToken.None);
                 }
             }
 
-            await wake.Task.WaitAsync(runtime.Options.SweepPeriod, runtime.Time, cancellationToken)
+            await wake.Task.WaitAsync(options.Value.SweepPeriod, time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -81,7 +75,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     /// <summary>A silo that just started tries before it is connected; this saves waiting for the next round.</summary>
     private async Task WakeWhenConnectedAsync(SiteId peer, CancellationToken cancellationToken)
     {
-        await runtime.Link.GetPeer(peer).WaitForConnectionAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await peers.Link.GetPeer(peer).WaitForConnectionAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Wake();
     }
 
@@ -95,15 +89,14 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     /// <exception cref="ActiveActiveException">A site or store did not answer. Completed repairs are kept.</exception>
     public async Task<RepairResult> RepairAsync(int partition, SiteId peer)
     {
-        using var patience = new CancellationTokenSource(LongestCommand, runtime.Time);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, runtime.Stopping);
+        using var patience = new CancellationTokenSource(LongestCommand, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stop.Token);
         _reached.TryRemove((partition, peer), out var first);
-        var repair = new PartitionRepair(
-            runtime, _pace, partition, peer, ComparisonScope.Everything, Enumerable.Range(first, ReplicatedKeys.Buckets - first));
+        var repair = repairs.Create(partition, peer, ComparisonScope.Everything, Enumerable.Range(first, ReplicatedKeys.Buckets - first));
         var isComplete = true;
         try
         {
-            await RunAsync(repair, partition, peer, "command", stop.Token);
+            await RunAsync(repair, partition, peer, "command", either.Token);
         }
         catch (OperationCanceledException) when (patience.IsCancellationRequested)
         {
@@ -121,27 +114,25 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         _cares.GroupBy(c => c.Key.Peer).ToDictionary(g => g.Key, g => RepairShare.Sum([.. g.Select(c => c.Value.Share)]));
 
     /// <summary>The longest time any partition this silo ships has gone uncompared.</summary>
-    public TimeSpan Age() => _cares.Values.Select(c => c.Age(runtime.Time)).DefaultIfEmpty().Max();
-
-    public void Dispose() => _pace.Dispose();
+    public TimeSpan Age() => _cares.Values.Select(c => c.Age(time)).DefaultIfEmpty().Max();
 
     private static TaskCompletionSource NewWake() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Spread over the first period, so that a silo that starts does not compare everything at once.</summary>
-    private TimeSpan FirstLook(int partition) => runtime.Options.AntiEntropy.Period * (partition + 1) / runtime.Keys.Count;
+    private TimeSpan FirstLook(int partition) => options.Value.AntiEntropy.Period * (partition + 1) / connection.Keys.Count;
 
     private async Task CareAsync(int partition, SiteId peer, Care care, long round, CancellationToken cancellationToken)
     {
         var isKnown = false;
         try
         {
-            var inbox = await runtime.Store.Inbox.ReadAsync(partition, peer, cancellationToken);
+            var inbox = await connection.Store.Inbox.ReadAsync(partition, peer, cancellationToken);
             isKnown = true;
             care.Expect(inbox.NeedsState);
             if (inbox.IsInDebt) await TellAsync(partition, peer, inbox.Owed, cancellationToken);
             if (inbox.NeedsState) await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
             else if (round > care.Round) await SpreadAsync(partition, peer, care, round, cancellationToken);
-            else if (care.IsDue(runtime.Time)) await LookAsync(partition, peer, care, inbox, cancellationToken);
+            else if (care.IsDue(time)) await LookAsync(partition, peer, care, inbox, cancellationToken);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -150,7 +141,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         catch (Exception error)
         {
             // Any failure is retried; what was already repaired then compares equal.
-            runtime.Metrics.Compared(peer, "failed");
+            metrics.Compared(peer, "failed");
             // A store that does not answer may have lost everything.
             if (!isKnown) care.Expect(true);
             LogNotCompared(logger, partition, peer, error.Message);
@@ -163,22 +154,23 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
     private async Task ReceiveAsync(int partition, SiteId peer, Care care, long asked, CancellationToken cancellationToken)
     {
-        await runtime.Tombstones.LearnAsync(partition, peer, cancellationToken);
+        await tombstones.LearnAsync(partition, peer, cancellationToken);
         var shipped = await AskShippedAsync(partition, peer, cancellationToken);
-        var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Everything);
+        var repair = repairs.Create(partition, peer, ComparisonScope.Everything);
         care.Begin(repair);
         await RunAsync(repair, partition, peer, "missing", cancellationToken);
         // Anything that cannot be merged now (newer schema, a clock far ahead) keeps the request open.
         if (!repair.Comparison.IsWhole) return;
-        await new TombstoneTransfer(runtime, _pace, partition, repair).RunAsync(cancellationToken);
-        care.Expect(!await runtime.Store.Inbox.ReceivedStateAsync(partition, peer, asked, repair.Incarnation, shipped, cancellationToken));
-        care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
+        await new TombstoneTransfer(connection, pace, partition, repair).RunAsync(cancellationToken);
+        care.Expect(
+            !await connection.Store.Inbox.ReceivedStateAsync(partition, peer, asked, repair.Incarnation, shipped, cancellationToken));
+        care.Looked(time, options.Value.AntiEntropy.Period);
     }
 
     /// <summary>Exchanges all that differs: a routine comparison would take a busy grain's difference for writes in flight.</summary>
     private async Task SpreadAsync(int partition, SiteId peer, Care care, long round, CancellationToken cancellationToken)
     {
-        var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Everything);
+        var repair = repairs.Create(partition, peer, ComparisonScope.Everything);
         await RunAsync(repair, partition, peer, "absence", cancellationToken);
         care.Round = round;
     }
@@ -191,7 +183,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         var answer = new ArrayBufferWriter<byte>();
         try
         {
-            await runtime.Link.GetPeer(peer)
+            await peers.Link.GetPeer(peer)
                 .CallAsync(ShippedHandler.Name, PartitionRequest.Write(partition), answer, TellTimeout, cancellationToken);
             return ShippedHandler.Read(answer.WrittenSpan);
         }
@@ -203,14 +195,14 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
     private async Task LookAsync(int partition, SiteId peer, Care care, StoredInbox inbox, CancellationToken cancellationToken)
     {
-        var repair = new PartitionRepair(runtime, _pace, partition, peer, ComparisonScope.Lasting);
+        var repair = repairs.Create(partition, peer, ComparisonScope.Lasting);
         await RunAsync(repair, partition, peer, "lasting", cancellationToken);
-        care.Looked(runtime.Time, runtime.Options.AntiEntropy.Period);
+        care.Looked(time, options.Value.AntiEntropy.Period);
         if (repair.Comparison.Differences > 0) LogLasting(logger, partition, peer, repair.Comparison.Differences);
         // Not awaited: it may wait long for its budget, and missing data must not wait with it.
         if (care.Scrubbing.IsCompleted) care.Scrubbing = ScrubAsync(partition, peer, care.NextInspected(), cancellationToken);
         if (await AskShippedAsync(partition, peer, cancellationToken) is { } shipped
-            && care.Tail.IsOverdue(shipped, inbox.AppliedOf(shipped.Incarnation), runtime.Time.GetElapsedTime(0)))
+            && care.Tail.IsOverdue(shipped, inbox.AppliedOf(shipped.Incarnation), time.GetElapsedTime(0)))
         {
             LogOverdue(logger, partition, peer);
             await ReceiveAsync(partition, peer, care, inbox.Asked, cancellationToken);
@@ -218,7 +210,7 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
         else if (repair.Comparison.Differences > 0)
         {
             // No merge repairs a grain that remembers a life which only the other site has retired. Receiving learns them too.
-            await runtime.Tombstones.LearnAsync(partition, peer, cancellationToken);
+            await tombstones.LearnAsync(partition, peer, cancellationToken);
         }
     }
 
@@ -226,9 +218,9 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     {
         try
         {
-            var scrub = new PartitionRepair(runtime, runtime.Background.Pace, partition, peer, ComparisonScope.Lasting, [bucket]);
+            var scrub = repairs.CreateScrub(partition, peer, bucket);
             await scrub.RunAsync(cancellationToken);
-            runtime.Metrics.Differed(peer, "lasting", scrub.Comparison.Differences);
+            metrics.Differed(peer, "lasting", scrub.Comparison.Differences);
             if (scrub.Comparison.Differences > 0) LogLasting(logger, partition, peer, scrub.Comparison.Differences);
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
@@ -239,17 +231,17 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
 
     private async Task RunAsync(PartitionRepair repair, int partition, SiteId peer, string cause, CancellationToken cancellationToken)
     {
-        var started = runtime.Time.GetTimestamp();
+        var started = time.GetTimestamp();
         await repair.RunAsync(cancellationToken);
         var comparison = repair.Comparison;
-        runtime.Metrics.Compared(peer, comparison.Differences == 0 ? "equal" : "repaired");
-        runtime.Metrics.Differed(peer, cause, comparison.Differences);
+        metrics.Compared(peer, comparison.Differences == 0 ? "equal" : "repaired");
+        metrics.Differed(peer, cause, comparison.Differences);
         if (repair.TooLarge is { } reason) LogTooLarge(logger, partition, peer, reason);
         if (comparison.Differences > 0)
         {
             LogRepaired(logger, partition, peer, comparison.Differences, comparison.Pushed, comparison.Pulled, comparison.Refused,
                 repair.Bytes,
-                (long)runtime.Time.GetElapsedTime(started).TotalMilliseconds);
+                (long)time.GetElapsedTime(started).TotalMilliseconds);
         }
     }
 
@@ -258,9 +250,9 @@ internal sealed partial class AntiEntropyAgent(ReplicationRuntime runtime, ILogg
     /// </summary>
     private async Task TellAsync(int partition, SiteId peer, long debt, CancellationToken cancellationToken)
     {
-        await runtime.Link.GetPeer(peer).CallAsync(
+        await peers.Link.GetPeer(peer).CallAsync(
             AskAgainHandler.Name, PartitionRequest.Write(partition), new ArrayBufferWriter<byte>(), TellTimeout, cancellationToken);
-        await runtime.Store.Inbox.NoteToldAsync(partition, peer, debt, cancellationToken);
+        await connection.Store.Inbox.NoteToldAsync(partition, peer, debt, cancellationToken);
         LogTold(logger, partition, peer);
     }
 

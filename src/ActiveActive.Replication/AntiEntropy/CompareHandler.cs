@@ -5,7 +5,7 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>Tells another site which buckets of a partition differ, and how many grains there are.</summary>
-internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class CompareHandler(StoreConnection connection, DigestKeeper digestKeeper) : ISiteLinkHandler
 {
     public const string Name = "replication.compare";
 
@@ -51,9 +51,9 @@ internal sealed class CompareHandler(ReplicationRuntime runtime) : ISiteLinkHand
         if (marks.Length is not (1 or ReplicatedKeys.Buckets))
             throw new InvalidRequestException("marks", $"{marks.Length} marks do not match any grouping of buckets.");
         // Before any read: whatever is applied here later is owed to the requester.
-        if (incarnation.Length > 0) await runtime.Store.Inbox.NotePeerAsync(partition, request.From, incarnation, cancellationToken);
-        var differing = ComparisonReply.Differing(marks, await runtime.Digests.ReadAsync(partition, cancellationToken), salt);
-        var grains = (await runtime.Store.Counts.ReadAsync([partition], cancellationToken))[0].Grains;
+        if (incarnation.Length > 0) await connection.Store.Inbox.NotePeerAsync(partition, request.From, incarnation, cancellationToken);
+        var differing = ComparisonReply.Differing(marks, await digestKeeper.ReadAsync(partition, cancellationToken), salt);
+        var grains = (await connection.Store.Counts.ReadAsync([partition], cancellationToken))[0].Grains;
         response.Write(WriteAnswer(differing, grains));
     }
 }

@@ -7,7 +7,8 @@ namespace ActiveActive.Replication;
 /// Triggers the repair of states that were damaged in the store. A grain repairs its state whenever it reads it, from its own memory and
 /// from the other sites; this class only tells it to read. Thread-safe.
 /// </summary>
-internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class DamagedStates(
+    StoreConnection connection, GrainMerger merger, StopSignal stop, ILogger<AntiEntropyAgent> logger)
 {
     private const string ReadAgainRequest = "aa.read-again";
 
@@ -23,7 +24,7 @@ internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger 
     {
         try
         {
-            if (!runtime.Keys.TryParse(key, out var grain, out var state) || runtime.Merging.Reach(grain) is not { } replica)
+            if (!connection.Keys.TryParse(key, out var grain, out var state) || merger.Reach(grain) is not { } replica)
             {
                 LogNotMended(logger, key, "no grain class of this site has such a state");
                 return false;
@@ -31,8 +32,9 @@ internal sealed partial class DamagedStates(ReplicationRuntime runtime, ILogger 
 
             RequestContext.Set(ReadAgainRequest, key);
             if (theirs.Schema > 0) MissingStates.SendWithCall(key, theirs);
-            await replica.Merge(state, theirs.Schema > 0 ? [theirs] : [], runtime.Store.IncarnationOf(runtime.Keys.PartitionFor(grain)));
-            return (await runtime.Store.Digests.ReadCheckedAsync(key, runtime.Stopping)).IsSound;
+            await replica.Merge(
+                state, theirs.Schema > 0 ? [theirs] : [], connection.Store.IncarnationOf(connection.Keys.PartitionFor(grain)));
+            return (await connection.Store.Digests.ReadCheckedAsync(key, stop.Token)).IsSound;
         }
         catch (Exception error) when (error is ActiveActiveException or OrleansException or TimeoutException or OperationCanceledException)
         {

@@ -5,7 +5,8 @@ namespace ActiveActive.Replication;
 /// <summary>
 /// Reads the digests of partitions. Recounts them first if there are none, or if the store's server has restarted since. Thread-safe.
 /// </summary>
-internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class DigestKeeper(
+    StoreConnection connection, BackgroundReads background, StopSignal stop, TimeProvider time, ILogger<DigestKeeper> logger)
 {
     private readonly Lock _gate = new();
     private readonly Task[] _counting = [.. Enumerable.Repeat(Task.CompletedTask, ReplicatedKeys.MostPartitions)];
@@ -16,7 +17,7 @@ internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger l
     {
         while (true)
         {
-            if (await runtime.Store.Digests.ReadDigestsAsync(partition, cancellationToken) is { } digests) return digests;
+            if (await connection.Store.Digests.ReadDigestsAsync(partition, cancellationToken) is { } digests) return digests;
             // Goes on if the caller gives up: the next caller will need the result.
             await CountedAsync(partition).WaitAsync(cancellationToken);
         }
@@ -30,10 +31,10 @@ internal sealed partial class DigestKeeper(ReplicationRuntime runtime, ILogger l
 
     private async Task CountAsync(int partition)
     {
-        var started = runtime.Time.GetTimestamp();
-        await runtime.Store.Digests.CountDigestsAsync(
-            partition, grains => runtime.Background.RecountedAsync(grains, runtime.Stopping), runtime.Stopping);
-        LogCounted(logger, partition, (long)runtime.Time.GetElapsedTime(started).TotalMilliseconds);
+        var started = time.GetTimestamp();
+        await connection.Store.Digests.CountDigestsAsync(
+            partition, grains => background.RecountedAsync(grains, stop.Token), stop.Token);
+        LogCounted(logger, partition, (long)time.GetElapsedTime(started).TotalMilliseconds);
     }
 
     [LoggerMessage(1, LogLevel.Debug, "partition {Partition}: digests counted in {Milliseconds} ms")]

@@ -8,7 +8,7 @@ namespace ActiveActive.Replication;
 /// Tells another site how the grains in some ranges of buckets differ from its own (<see cref="BucketPages"/>). The messages are those of
 /// <see cref="GrainsHandler"/>, with the keys at which the first bucket begins and the last one ends.
 /// </summary>
-internal sealed class GrainPagesHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class GrainPagesHandler(GrainsHandler grains, StoreConnection connection) : ISiteLinkHandler
 {
     public const string Name = "replication.grain-pages";
 
@@ -46,8 +46,8 @@ internal sealed class GrainPagesHandler(ReplicationRuntime runtime) : ISiteLinkH
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        var (partition, salt, asked) = ReadRequest(request.Payload, runtime.Keys);
-        response.Write(WriteAnswer(await GrainsHandler.AnswerAsync(runtime, partition, salt, asked, isPaged: true, cancellationToken)));
+        var (partition, salt, asked) = ReadRequest(request.Payload, connection.Keys);
+        response.Write(WriteAnswer(await grains.AnswerAsync(partition, salt, asked, isPaged: true, cancellationToken)));
     }
 
     /// <summary>Without its bucket, so that no range can reach beyond that.</summary>

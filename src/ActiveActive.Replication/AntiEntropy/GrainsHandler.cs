@@ -8,7 +8,7 @@ namespace ActiveActive.Replication;
 /// Tells another site how the grains in some buckets differ from its own. Covers as many whole buckets as fit, at least one. Only earlier
 /// releases ask, and are asked, in this way: see <see cref="GrainPagesHandler"/>.
 /// </summary>
-internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class GrainsHandler(StoreConnection connection, ReplicationPeers peers, DigestKeeper digestKeeper) : ISiteLinkHandler
 {
     public const string Name = "replication.grains";
 
@@ -56,22 +56,24 @@ internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandl
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, salt, asked) = ReadRequest(request.Payload);
-        response.Write(WriteAnswer(await AnswerAsync(runtime, partition, salt, asked, isPaged: false, cancellationToken)));
+        response.Write(WriteAnswer(await AnswerAsync(partition, salt, asked, isPaged: false, cancellationToken)));
     }
 
     /// <summary>What one message may cover: its marks take eight bytes each, and its states must be read well within a call.</summary>
-    public static ListingSize PageOf(ReplicationRuntime runtime) => new(Math.Min(MostGrains, runtime.PageBytes / sizeof(ulong)), MostRead);
+    public static ListingSize PageOf(int pageBytes) => new(Math.Min(MostGrains, pageBytes / sizeof(ulong)), MostRead);
 
     /// <summary>Answers for the first buckets. If paged, the last answer may end within its bucket.</summary>
-    public static async Task<List<AnsweredBucket>> AnswerAsync(
-        ReplicationRuntime runtime, int partition, ulong salt, AskedBucket[] asked, bool isPaged, CancellationToken cancellationToken)
+    public async Task<List<AnsweredBucket>> AnswerAsync(
+        int partition, ulong salt, AskedBucket[] asked, bool isPaged, CancellationToken cancellationToken)
     {
-        var (answers, left, room) = (new List<AnsweredBucket>(), PageOf(runtime), isPaged ? runtime.PageBytes : long.MaxValue);
+        var answers = new List<AnsweredBucket>();
+        var left = PageOf(peers.PageBytes);
+        var room = isPaged ? peers.PageBytes : long.MaxValue;
         var readsStates = StateMark.ReadsStates(salt);
-        var digests = readsStates ? await runtime.Digests.ReadAsync(partition, cancellationToken) : [];
+        var digests = readsStates ? await digestKeeper.ReadAsync(partition, cancellationToken) : [];
         foreach (var bucket in asked)
         {
-            var (own, until, read) = await runtime.Store.Digests.ListAsync(
+            var (own, until, read) = await connection.Store.Digests.ListAsync(
                 partition, bucket, readsStates, isPaged ? left : ListingSize.Unlimited, cancellationToken);
             var answer = BucketPages.Answer(bucket, own, until, salt, RepairMessage.BytesOf, ref room);
             answers.Add(answer);
@@ -79,7 +81,7 @@ internal sealed class GrainsHandler(ReplicationRuntime runtime) : ISiteLinkHandl
             // comparison, which sees all of them.
             if (answer.IsEqual && (bucket.After ?? bucket.Until ?? answer.Reached) is null
                 && (!readsStates || GrainDigest.Sum(own) != digests[bucket.Bucket]))
-                await runtime.Store.Digests.CountDigestAsync(partition, bucket.Bucket, cancellationToken);
+                await connection.Store.Digests.CountDigestAsync(partition, bucket.Bucket, cancellationToken);
             left = left.Minus(read);
             if (left.IsSpent || room <= 0 || answer.Reached is not null) break;
         }

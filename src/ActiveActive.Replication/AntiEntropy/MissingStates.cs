@@ -10,7 +10,8 @@ namespace ActiveActive.Replication;
 /// Otherwise a grain loaded before the comparison reaches it would seem empty, and a removal would remove nothing. If a site is down, the
 /// local state is served. Thread-safe.
 /// </summary>
-internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class MissingStates(
+    StoreConnection connection, ReplicationPeers peers, StopSignal stop, TimeProvider time, ILogger<MissingStates> logger)
 {
     private const string ComesWithRequest = "aa.state";
     private const int MostAttempts = 3;
@@ -60,12 +61,12 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     public async ValueTask<IReadOnlyList<EncodedDelta>> FetchAsync(int partition, string state, bool isThere, string incarnation)
     {
         // Without the site link, missing data arrives only through the hubs.
-        if (!runtime.Link.IsEnabled) return [];
+        if (!peers.Link.IsEnabled) return [];
         List<EncodedDelta>? found = null;
-        foreach (var peer in runtime.MembersAndConnected)
+        foreach (var peer in peers.MembersAndConnected)
         {
             if (isThere && _received.TryGetValue((partition, peer), out var under) && under == incarnation) continue;
-            if ((await runtime.Store.Inbox.ReadAsync(partition, peer)).IsWhole) _received[(partition, peer)] = incarnation;
+            if ((await connection.Store.Inbox.ReadAsync(partition, peer)).IsWhole) _received[(partition, peer)] = incarnation;
             else if (await AskAsync(peer, partition, state) is { Schema: > 0 } theirs) (found ??= []).Add(theirs);
         }
 
@@ -79,11 +80,11 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
     public async Task<(IReadOnlyList<EncodedDelta> States, IReadOnlyList<SiteId> Silent)> FetchAllAsync(int partition, string state)
     {
         var (found, silent) = (new List<EncodedDelta>(), new List<SiteId>());
-        foreach (var peer in runtime.MembersAndConnected)
+        foreach (var peer in peers.MembersAndConnected)
         {
             try
             {
-                if (!runtime.Link.IsEnabled || await AskAsync(peer, partition, state) is not { } theirs) silent.Add(peer);
+                if (!peers.Link.IsEnabled || await AskAsync(peer, partition, state) is not { } theirs) silent.Add(peer);
                 else if (theirs.Schema > 0) found.Add(theirs);
             }
             catch (SiteUnavailableException)
@@ -102,23 +103,23 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         {
             return await AskUntilAnsweredAsync(peer, partition, state);
         }
-        catch (OperationCanceledException) when (runtime.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             // Not a bug: if mistaken for an error in the grain's own code, it would park the event being merged.
             throw new SiteUnavailableException(
-                $"a silo of site {runtime.Site} is stopping and did not wait for site {peer}'s copy of this grain.");
+                $"a silo of site {peers.OwnSite} is stopping and did not wait for site {peer}'s copy of this grain.");
         }
     }
 
     private async Task<EncodedDelta?> AskUntilAnsweredAsync(SiteId peer, int partition, string state)
     {
-        var (link, began) = (runtime.Link.GetPeer(peer), runtime.Time.GetTimestamp());
+        var (link, began) = (peers.Link.GetPeer(peer), time.GetTimestamp());
         for (var attempt = 1; link.Status.IsConnected || await IsBackAsync(link); attempt++)
         {
             try
             {
                 var answer = new ArrayBufferWriter<byte>();
-                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, Transfer, runtime.Stopping);
+                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, Transfer, stop.Token);
                 _failing.TryRemove(peer, out _);
                 return PullHandler.ReadAnswer(answer.WrittenMemory) is [var theirs] ? theirs : default;
             }
@@ -126,7 +127,7 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
             {
                 throw NotSent(peer, error);
             }
-            catch (ActiveActiveException error) when (attempt < MostAttempts && (runtime.Time.GetElapsedTime(began) < Patience
+            catch (ActiveActiveException error) when (attempt < MostAttempts && (time.GetElapsedTime(began) < Patience
                 || error is not SiteLinkException { Error: SiteLinkError.HandlerFailed }))
             {
                 // A connection that has just broken is reopened, most likely to another silo.
@@ -147,35 +148,35 @@ internal sealed partial class MissingStates(ReplicationRuntime runtime, ILogger 
         is SiteLinkError.DeadlineExceeded or SiteLinkError.Overloaded or SiteLinkError.PeerOverloaded or SiteLinkError.ResponseTooLarge;
 
     private SiteUnavailableException NotSent(SiteId peer, ActiveActiveException error) => new(
-        $"the store of site {runtime.Site} is still incomplete, and site {peer} did not send its copy of this grain: {error.Message}",
+        $"the store of site {peers.OwnSite} is still incomplete, and site {peer} did not send its copy of this grain: {error.Message}",
         error);
 
     private bool HasFailedForLong(SiteId peer)
     {
-        var now = runtime.Time.GetTimestamp();
+        var now = time.GetTimestamp();
         var (first, _) = _failing.AddOrUpdate(
             peer, _ => (now, now), (
-                _, before) => runtime.Time.GetElapsedTime(before.Last, now) > LongestRefusal ? (now, now) : (before.First, now));
-        return runtime.Time.GetElapsedTime(first, now) > LongestRefusal;
+                _, before) => time.GetElapsedTime(before.Last, now) > LongestRefusal ? (now, now) : (before.First, now));
+        return time.GetElapsedTime(first, now) > LongestRefusal;
     }
 
     /// <summary>A silo that has just started, or whose connection has just broken, is about to be connected.</summary>
     private async Task<bool> IsBackAsync(ISiteLinkPeer link)
     {
         var wasAway = _awaySince.TryGetValue(link.Site, out var since);
-        if (wasAway && runtime.Time.GetElapsedTime(since) < Pause) return false;
+        if (wasAway && time.GetElapsedTime(since) < Pause) return false;
         // Later, one caller checks for all; at first all wait, since the local state may be empty.
-        if (wasAway) _awaySince[link.Site] = runtime.Time.GetTimestamp();
-        using var patience = new CancellationTokenSource(wasAway ? Patience : FirstPatience, runtime.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, runtime.Stopping);
+        if (wasAway) _awaySince[link.Site] = time.GetTimestamp();
+        using var patience = new CancellationTokenSource(wasAway ? Patience : FirstPatience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stop.Token);
         try
         {
             await link.WaitForConnectionAsync(either.Token);
             return true;
         }
-        catch (OperationCanceledException) when (!runtime.Stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (!stop.Token.IsCancellationRequested)
         {
-            _awaySince[link.Site] = runtime.Time.GetTimestamp();
+            _awaySince[link.Site] = time.GetTimestamp();
             return false;
         }
     }

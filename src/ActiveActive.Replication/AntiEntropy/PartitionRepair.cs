@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -11,7 +12,9 @@ namespace ActiveActive.Replication;
 /// grains, like events from the log.
 /// </summary>
 internal sealed class PartitionRepair(
-    ReplicationRuntime runtime, RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected = null)
+    RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected, StoreConnection connection,
+    ReplicationPeers peers, DigestKeeper digestKeeper, BackgroundReads background, DamagedStates damaged, GrainMerger merger,
+    ReplicationMetrics metrics, IOptions<ReplicationOptions> options, TimeProvider time)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
@@ -24,7 +27,7 @@ internal sealed class PartitionRepair(
     private readonly ConcurrentDictionary<string, bool> _damaged = new(StringComparer.Ordinal);
 
     /// <summary>The local store incarnation under which everything is compared and merged.</summary>
-    private readonly string _incarnation = runtime.Store.IncarnationOf(partition);
+    private readonly string _incarnation = connection.Store.IncarnationOf(partition);
 
     private long _grainsThere;
 
@@ -69,7 +72,7 @@ internal sealed class PartitionRepair(
         switch (step.Kind)
         {
             case ComparisonStepKind.ReadDigests:
-                _comparison.OnDigests(await runtime.Digests.ReadAsync(partition, cancellationToken));
+                _comparison.OnDigests(await digestKeeper.ReadAsync(partition, cancellationToken));
                 break;
             case ComparisonStepKind.CompareBuckets:
                 var asker = scope == ComparisonScope.Everything ? _incarnation : "";
@@ -94,7 +97,7 @@ internal sealed class PartitionRepair(
             case ComparisonStepKind.Recount:
                 foreach (var bucket in step.Buckets)
                     await pace.SpendAsync(
-                        await runtime.Store.Digests.CountDigestAsync(partition, bucket, cancellationToken), 0, 0, cancellationToken);
+                        await connection.Store.Digests.CountDigestAsync(partition, bucket, cancellationToken), 0, 0, cancellationToken);
                 _comparison.OnRecounted();
                 break;
             default:
@@ -108,14 +111,16 @@ internal sealed class PartitionRepair(
 
     private async Task ListAsync(ComparisonStep step, CancellationToken cancellationToken)
     {
-        var (listed, read, most) = (new List<IReadOnlyList<ListedGrain>>(), default(ListingSize), GrainsHandler.PageOf(runtime));
+        var listed = new List<IReadOnlyList<ListedGrain>>();
+        var read = default(ListingSize);
+        var most = GrainsHandler.PageOf(peers.PageBytes);
         if (_comparison.IsScrub) most = most with { Grains = Math.Min(most.Grains, BackgroundReads.ScrubbedAtOnce) };
         var readsStates = StateMark.ReadsStates(_comparison.Salt);
         string? until = null;
         foreach (var bucket in step.Buckets)
         {
             var range = new AskedBucket(bucket, []) { After = listed.Count == 0 ? step.After : null };
-            (var grains, until, var size) = await runtime.Store.Digests.ListAsync(
+            (var grains, until, var size) = await connection.Store.Digests.ListAsync(
                 partition, range, readsStates, _isPaged ? most.Minus(read) : ListingSize.Unlimited, cancellationToken);
             listed.Add(grains);
             read = read.Plus(size);
@@ -123,7 +128,7 @@ internal sealed class PartitionRepair(
         }
 
         _comparison.OnListed(listed, until);
-        await (_comparison.IsScrub ? runtime.Background.ScrubbedAsync(read.Grains, read.Bytes, cancellationToken)
+        await (_comparison.IsScrub ? background.ScrubbedAsync(read.Grains, read.Bytes, cancellationToken)
             : readsStates ? pace.SpendReadsAsync(read.Grains, cancellationToken)
             : pace.SpendAsync(read.Grains, 0, 0, cancellationToken));
     }
@@ -134,15 +139,15 @@ internal sealed class PartitionRepair(
         {
             var request = GrainsHandler.WriteRequest(partition, _comparison.Salt, asked);
             _comparison.OnGrains(
-                GrainsHandler.ReadAnswer(await CallAsync(GrainsHandler.Name, request, cancellationToken), runtime.Keys, partition));
+                GrainsHandler.ReadAnswer(await CallAsync(GrainsHandler.Name, request, cancellationToken), connection.Keys, partition));
             return;
         }
 
         try
         {
             var request = GrainPagesHandler.WriteRequest(partition, _comparison.Salt, asked);
-            _comparison.OnGrains(
-                GrainPagesHandler.ReadAnswer(await CallAsync(GrainPagesHandler.Name, request, cancellationToken), runtime.Keys, partition));
+            var answer = await CallAsync(GrainPagesHandler.Name, request, cancellationToken);
+            _comparison.OnGrains(GrainPagesHandler.ReadAnswer(answer, connection.Keys, partition));
         }
         catch (SiteLinkException error) when (error.Error == SiteLinkError.UnknownHandler)
         {
@@ -154,7 +159,7 @@ internal sealed class PartitionRepair(
     /// <summary>Reads a grain. A damaged one is not sent; it is repaired when its turn to be fetched comes.</summary>
     private async Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken)
     {
-        var (record, isSound) = await runtime.Store.Digests.ReadCheckedAsync(grain, cancellationToken);
+        var (record, isSound) = await connection.Store.Digests.ReadCheckedAsync(grain, cancellationToken);
         if (!isSound) _damaged[grain] = true;
         return isSound ? record : GrainRecord.None;
     }
@@ -164,7 +169,7 @@ internal sealed class PartitionRepair(
     {
         try
         {
-            await PushPageAsync(await runtime.Store.Digests.FittingAsync(grains, runtime.PageBytes, cancellationToken), cancellationToken);
+            await PushPageAsync(await connection.Store.Digests.FittingAsync(grains, peers.PageBytes, cancellationToken), cancellationToken);
         }
         catch (SiteLinkException error) when (IsTooLarge(error) && grains.Count > 1)
         {
@@ -181,7 +186,7 @@ internal sealed class PartitionRepair(
     {
         var records = await Task.WhenAll(grains.Select(grain => ReadAsync(grain, cancellationToken)));
         var taken = RepairMessage.Fitting(
-            grains.Zip(records), state => RepairMessage.BytesOf(state.First) + state.Second.State.Length, runtime.PageBytes);
+            grains.Zip(records), state => RepairMessage.BytesOf(state.First) + state.Second.State.Length, peers.PageBytes);
         (string Grain, GrainRecord Record)[] held = [.. grains.Zip(records).Take(taken).Where(g => g.Second.Version > 0)];
         var answers = held.Length == 0
             ? [] : PushHandler.ReadAnswer(
@@ -197,7 +202,7 @@ internal sealed class PartitionRepair(
         }
 
         _comparison.OnPushed(outcomes);
-        runtime.Metrics.StatesSent(peer, held.Length);
+        metrics.StatesSent(peer, held.Length);
         await pace.SpendAsync(0, held.Length, 0, cancellationToken);
     }
 
@@ -212,7 +217,7 @@ internal sealed class PartitionRepair(
     {
         try
         {
-            var taken = RepairMessage.Fitting(grains, grain => RepairMessage.BytesOf(grain), runtime.PageBytes);
+            var taken = RepairMessage.Fitting(grains, grain => RepairMessage.BytesOf(grain), peers.PageBytes);
             return await FetchPageAsync([.. grains.Take(taken)], cancellationToken);
         }
         catch (SiteLinkException error) when (IsTooLarge(error) && grains.Count > 1)
@@ -233,7 +238,7 @@ internal sealed class PartitionRepair(
         if (states.Length == 0 || states.Length > grains.Count)
             throw new FormatException($"site {peer} sent {states.Length} states for {grains.Count} grains.");
         var outcomes = await Task.WhenAll(states.Select((state, i) => MergeAsync(grains[i], state)));
-        runtime.Metrics.StateReceived(peer, states.Length, bytes.Length);
+        metrics.StateReceived(peer, states.Length, bytes.Length);
         await pace.SpendAsync(0, states.Length, 0, cancellationToken);
         return outcomes;
     }
@@ -241,10 +246,10 @@ internal sealed class PartitionRepair(
     private async Task<PullOutcome> MergeAsync(string key, EncodedDelta state)
     {
         if (_damaged.TryRemove(key, out _))
-            return await runtime.AntiEntropy.Damaged.MendAsync(key, state) ? PullOutcome.Merged : PullOutcome.Refused;
+            return await damaged.MendAsync(key, state) ? PullOutcome.Merged : PullOutcome.Refused;
         if (state.Schema == 0) return PullOutcome.Merged;
-        if (!runtime.Keys.TryParse(key, out var grain, out var name)) return PullOutcome.Refused;
-        return (await runtime.Merging.MergeAsync(grain, name, [state], _incarnation, isWhole: true))[0] switch
+        if (!connection.Keys.TryParse(key, out var grain, out var name)) return PullOutcome.Refused;
+        return (await merger.MergeAsync(grain, name, [state], _incarnation, isWhole: true))[0] switch
         {
             MergeAnswer.Applied or MergeAnswer.AlreadyApplied => PullOutcome.Merged,
             MergeAnswer.SchemaTooNew or MergeAnswer.FarFuture => PullOutcome.NotYet,
@@ -258,7 +263,7 @@ internal sealed class PartitionRepair(
         pace.Leave();
         try
         {
-            await Task.Delay(runtime.Options.AntiEntropy.SettleTime, runtime.Time, cancellationToken);
+            await Task.Delay(options.Value.AntiEntropy.SettleTime, time, cancellationToken);
         }
         finally
         {
@@ -273,9 +278,25 @@ internal sealed class PartitionRepair(
     public async Task<ReadOnlyMemory<byte>> CallAsync(string handler, byte[] request, CancellationToken cancellationToken)
     {
         var answer = new ArrayBufferWriter<byte>();
-        await runtime.Link.GetPeer(peer).CallAsync(handler, request, answer, CallTimeout, cancellationToken);
+        await peers.Link.GetPeer(peer).CallAsync(handler, request, answer, CallTimeout, cancellationToken);
         Bytes += request.Length + answer.WrittenCount;
         await pace.SpendAsync(0, 0, request.Length + answer.WrittenCount, cancellationToken);
         return answer.WrittenMemory;
     }
+}
+
+/// <summary>Creates each <see cref="PartitionRepair"/> with the budget that pays for it.</summary>
+internal sealed class PartitionRepairFactory(
+    RepairPace repairPace, StoreConnection connection, ReplicationPeers peers, DigestKeeper digestKeeper, BackgroundReads background,
+    DamagedStates damaged, GrainMerger merger, ReplicationMetrics metrics, IOptions<ReplicationOptions> options, TimeProvider time)
+{
+    public PartitionRepair Create(int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected = null) =>
+        Create(repairPace, partition, peer, scope, inspected);
+
+    /// <summary>A comparison that reads the states of one bucket, on the budget of <see cref="BackgroundReads"/>.</summary>
+    public PartitionRepair CreateScrub(int partition, SiteId peer, int bucket) =>
+        Create(background.Pace, partition, peer, ComparisonScope.Lasting, [bucket]);
+
+    private PartitionRepair Create(RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected) =>
+        new(pace, partition, peer, scope, inspected, connection, peers, digestKeeper, background, damaged, merger, metrics, options, time);
 }

@@ -7,7 +7,7 @@ namespace ActiveActive.Replication;
 /// <summary>
 /// Sends grain states to another site, in the requested order: as many as fit in one reply, at least one. A missing state has schema 0.
 /// </summary>
-internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class PullHandler(StoreConnection connection, ReplicationPeers peers) : ISiteLinkHandler
 {
     public const string Name = "replication.pull";
 
@@ -40,14 +40,14 @@ internal sealed class PullHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     {
         var (partition, names) = ReadRequest(request.Payload);
         if (names.Length > PageGrains) throw new InvalidRequestException("grains", $"{names.Length} grains are more than {PageGrains}.");
-        var keys = await runtime.Store.Digests.FittingAsync(
-            [.. names.Select(name => runtime.Keys.FromShortName(partition, name))], runtime.PageBytes, cancellationToken);
+        var keys = await connection.Store.Digests.FittingAsync(
+            [.. names.Select(name => connection.Keys.FromShortName(partition, name))], peers.PageBytes, cancellationToken);
         var records = await Task.WhenAll(keys.Select(key => ReadAsync(key, cancellationToken)));
         response.Write(WriteAnswer(
-            records[..RepairMessage.Fitting(records, record => record.State.Length + RepairMessage.EntryBytes, runtime.PageBytes)]));
+            records[..RepairMessage.Fitting(records, record => record.State.Length + RepairMessage.EntryBytes, peers.PageBytes)]));
     }
 
     /// <summary>A damaged state is treated as missing, so that the damage does not spread.</summary>
     private async Task<GrainRecord> ReadAsync(string key, CancellationToken cancellationToken) =>
-        await runtime.Store.Digests.ReadCheckedAsync(key, cancellationToken) is (var record, true) ? record : GrainRecord.None;
+        await connection.Store.Digests.ReadCheckedAsync(key, cancellationToken) is (var record, true) ? record : GrainRecord.None;
 }

@@ -5,7 +5,7 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>Merges states that another site has and this one lacks. Answers with the outcome and the new digest of each.</summary>
-internal sealed class PushHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class PushHandler(StoreConnection connection, DamagedStates damaged, GrainMerger merger) : ISiteLinkHandler
 {
     public const string Name = "replication.push";
 
@@ -41,21 +41,21 @@ internal sealed class PushHandler(ReplicationRuntime runtime) : ISiteLinkHandler
     {
         var (partition, incarnation, states) = ReadRequest(request.Payload);
         var merged = await Task.WhenAll(
-            states.Select(state => MergeAsync(runtime.Keys.FromShortName(partition, state.Name), state.State, cancellationToken)));
+            states.Select(state => MergeAsync(connection.Keys.FromShortName(partition, state.Name), state.State, cancellationToken)));
         // The other site may since have lost these states and compared without them; then it must request again.
-        await runtime.Store.Inbox.NoteLateAsync(partition, request.From, incarnation, cancellationToken);
+        await connection.Store.Inbox.NoteLateAsync(partition, request.From, incarnation, cancellationToken);
         response.Write(WriteAnswer(merged));
     }
 
     private async Task<(MergeAnswer Answer, long Digest)> MergeAsync(string key, EncodedDelta delta, CancellationToken cancellationToken)
     {
-        if (!runtime.Keys.TryParse(key, out var grain, out var state)) return (MergeAnswer.NoSuchState, 0);
-        var answer = (await runtime.Merging.MergeAsync(grain, state, [delta], isWhole: true))[0];
+        if (!connection.Keys.TryParse(key, out var grain, out var state)) return (MergeAnswer.NoSuchState, 0);
+        var answer = (await merger.MergeAsync(grain, state, [delta], isWhole: true))[0];
         if (answer > MergeAnswer.AlreadyApplied) return (answer, 0);
-        var (record, isSound) = await runtime.Store.Digests.ReadCheckedAsync(key, cancellationToken);
+        var (record, isSound) = await connection.Store.Digests.ReadCheckedAsync(key, cancellationToken);
         // The merge changed nothing in the activation's memory, so the stored state is still damaged.
-        if (isSound || !await runtime.AntiEntropy.Damaged.MendAsync(key, delta))
+        if (isSound || !await damaged.MendAsync(key, delta))
             return (isSound ? answer : MergeAnswer.Undecodable, record.Digest);
-        return (answer, await runtime.Store.Digests.ReadDigestAsync(key, cancellationToken));
+        return (answer, await connection.Store.Digests.ReadDigestAsync(key, cancellationToken));
     }
 }

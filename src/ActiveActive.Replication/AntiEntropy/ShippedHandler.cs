@@ -10,7 +10,7 @@ namespace ActiveActive.Replication;
 /// Tells another site how much of a partition is in this site's hub. A full state received afterwards includes all of that, even without
 /// the events. Request: the partition. Reply: the number (little-endian) and the store incarnation it was issued under.
 /// </summary>
-internal sealed class ShippedHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class ShippedHandler(StoreConnection connection) : ISiteLinkHandler
 {
     public const string Name = "replication.shipped";
 
@@ -21,7 +21,7 @@ internal sealed class ShippedHandler(ReplicationRuntime runtime) : ISiteLinkHand
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        var count = (await runtime.Store.Counts.ReadAsync([PartitionRequest.Read(request.Payload)], cancellationToken))[0];
+        var count = (await connection.Store.Counts.ReadAsync([PartitionRequest.Read(request.Payload)], cancellationToken))[0];
         BinaryPrimitives.WriteInt64LittleEndian(response.GetSpan(sizeof(long)), count.Confirmed);
         response.Advance(sizeof(long));
         Encoding.UTF8.GetBytes(count.Incarnation, response);

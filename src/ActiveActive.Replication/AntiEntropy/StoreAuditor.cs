@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -8,7 +9,9 @@ namespace ActiveActive.Replication;
 /// Finds from the data that a site's store has lost writes without saying so (G3, G5). A running silo knows what the store acknowledged
 /// to it. A starting silo knows nothing, so it asks the other sites what they have received from this store.
 /// </summary>
-internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShard shard, ILogger logger)
+internal sealed partial class StoreAuditor(
+    StoreShard shard, StoreConnection connection, ReplicationPeers peers, SiteRegistry registry, ClassFormats formats,
+    NoteKeeper noteKeeper, StopSignal stop, IOptions<ReplicationOptions> options, TimeProvider time, ILogger<StoreAuditor> logger)
 {
     /// <summary>The store's settings can change while it runs, and are read again after so many audits.</summary>
     private const int AuditsPerSettings = 5;
@@ -20,13 +23,13 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
     private static readonly TimeSpan Recording = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
-    private readonly int[] _partitions = [.. Enumerable.Range(0, runtime.Keys.Count)];
+    private readonly int[] _partitions = [.. Enumerable.Range(0, connection.Keys.Count)];
     private string _notedUnder = shard.Incarnation.Value;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (shard.IsConnected) await shard.Vouched.Value;
-        using var timer = new PeriodicTimer(Period, runtime.Time);
+        using var timer = new PeriodicTimer(Period, time);
         for (var audit = 1L; await timer.WaitForNextTickAsync(cancellationToken); audit++)
         {
             try
@@ -52,8 +55,8 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
         if (incarnation.Reason is StoreIncarnationReason.Lost or StoreIncarnationReason.Empty) return;
         try
         {
-            if (!runtime.Link.IsEnabled) return;
-            await Task.WhenAll(runtime.SiteList.PastAndPresent(runtime.Peers).Select(async peer =>
+            if (!peers.Link.IsEnabled) return;
+            await Task.WhenAll(peers.SiteList.PastAndPresent(peers.All).Select(async peer =>
             {
                 if (await ReceivedAsync(peer, incarnation.Value) is { } received) await CompareAsync(peer, incarnation.Value, received);
             }));
@@ -69,11 +72,11 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
     {
         var incarnation = shard.Incarnation.Value;
         if (incarnation == _notedUnder) return;
-        if (runtime.Keys.Count != ReplicatedKeys.Partitions) await LayoutNotes.NotePartitionsAsync(shard.Data, runtime.Keys.Count);
-        await runtime.Formats.NoteAgainAsync(cancellationToken);
-        await runtime.Notes.TryExchangeAsync(cancellationToken);
+        if (connection.Keys.Count != ReplicatedKeys.Partitions) await LayoutNotes.NotePartitionsAsync(shard.Data, connection.Keys.Count);
+        await formats.NoteAgainAsync(cancellationToken);
+        await noteKeeper.TryExchangeAsync(cancellationToken);
         // Last: a store with sites and without the other notes is one of an earlier release.
-        await runtime.Sites.RegisterConfiguredAsync(runtime.Silo.ToString(), cancellationToken);
+        await registry.RegisterConfiguredAsync(cancellationToken);
         _notedUnder = incarnation;
     }
 
@@ -83,36 +86,36 @@ internal sealed partial class StoreAuditor(ReplicationRuntime runtime, StoreShar
     /// </summary>
     private async Task CompareAsync(SiteId peer, string incarnation, long[] received)
     {
-        var began = runtime.Time.GetTimestamp();
+        var began = time.GetTimestamp();
         while (true)
         {
-            var own = _partitions.Where(partition => runtime.Store.Stores.ShardOf(partition) == shard);
-            var behind = (await runtime.Store.Counts.ReadAsync(own, runtime.Stopping))
+            var own = _partitions.Where(partition => connection.Store.Stores.ShardOf(partition) == shard);
+            var behind = (await connection.Store.Counts.ReadAsync(own, stop.Token))
                 .Where(count => count.Incarnation == incarnation && count.Confirmed < received[count.Partition])
                 .Where(count => count.Dirty == 0 || !shard.ClaimsToLoseNothing).ToArray();
             if (behind is not [var first, ..]) return;
-            if (runtime.Time.GetElapsedTime(began) >= Recording)
+            if (time.GetElapsedTime(began) >= Recording)
             {
                 var evidence = $"site {peer} has event {received[first.Partition]} of partition {first.Partition}, and the store knows "
                     + $"of none after {first.Confirmed}";
-                await shard.CondemnAsync(incarnation, evidence, runtime.Stopping);
+                await shard.CondemnAsync(incarnation, evidence, stop.Token);
                 return;
             }
 
-            await Task.Delay(LookEvery, runtime.Time, runtime.Stopping);
+            await Task.Delay(LookEvery, time, stop.Token);
         }
     }
 
     /// <summary>The highest ship number of each partition that a site has applied; null if it does not say.</summary>
     private async Task<long[]?> ReceivedAsync(SiteId peer, string incarnation)
     {
-        var limit = runtime.Options.RemoteAckTimeout;
-        using var patience = new CancellationTokenSource(limit, runtime.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, runtime.Stopping);
+        var limit = options.Value.RemoteAckTimeout;
+        using var patience = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, stop.Token);
         var answer = new ArrayBufferWriter<byte>();
         try
         {
-            var link = runtime.Link.GetPeer(peer);
+            var link = peers.Link.GetPeer(peer);
             await link.WaitForConnectionAsync(either.Token);
             await link.CallAsync(ProgressHandler.Name, ProgressHandler.WriteRequest(incarnation, _partitions), answer, limit, either.Token);
             return Array.ConvertAll(_partitions, p => BinaryPrimitives.ReadInt64LittleEndian(answer.WrittenSpan[(sizeof(long) * p)..]));

@@ -7,7 +7,7 @@ namespace ActiveActive.Replication;
 /// them, and without them an older event would resurrect removed data. They can come last because until then grains are loaded with the
 /// help of the other site, which knows of the removal.
 /// </summary>
-internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace pace, int partition, PartitionRepair repair)
+internal sealed class TombstoneTransfer(StoreConnection connection, RepairPace pace, int partition, PartitionRepair repair)
 {
     /// <summary>Fetches and merges those that differ.</summary>
     /// <exception cref="SiteLinkException">The other site did not answer. What was received is kept; start over.</exception>
@@ -50,7 +50,7 @@ internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace p
 
     private async Task ReceiveAsync(ListedTombstone[] page, CancellationToken cancellationToken)
     {
-        var own = await TombstonesHandler.ReadMarksAsync(runtime.Store, [.. page.Select(t => t.Grain)], cancellationToken);
+        var own = await TombstonesHandler.ReadMarksAsync(connection.Store, [.. page.Select(t => t.Grain)], cancellationToken);
         await pace.SpendAsync(page.Length, 0, 0, cancellationToken);
         string[] lacking = [.. page.Where((theirs, i) => theirs.Mark != own[i]).Select(t => t.Grain)];
         // Refusals are ignored: a tombstone that cannot be merged removes nothing that can.
@@ -60,5 +60,5 @@ internal sealed class TombstoneTransfer(ReplicationRuntime runtime, RepairPace p
     private async Task<ListedTombstone[]> ListAsync(long until, int skip, CancellationToken cancellationToken) =>
         TombstonesHandler.ReadAnswer(
             await repair.CallAsync(TombstonesHandler.Name, TombstonesHandler.WriteRequest(partition, until, skip), cancellationToken),
-            runtime.Keys, partition);
+            connection.Keys, partition);
 }

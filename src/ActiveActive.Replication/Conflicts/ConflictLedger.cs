@@ -11,7 +11,7 @@ namespace ActiveActive.Replication;
 /// <summary>
 /// A site's stored conflicts: lists them and replays discarded values. The records themselves are written with their merges.
 /// </summary>
-internal sealed class ConflictLedger(ReplicationRuntime runtime)
+internal sealed class ConflictLedger(StoreConnection connection, GrainMerger merger, TimeProvider time)
 {
     /// <summary>Marks read per partition for an unfiltered page.</summary>
     private const int Portion = 32;
@@ -30,12 +30,12 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
             : ConflictMark.TryParse(query.After, out var place)
             ? place : throw new InvalidRequestException("after", "this is not a valid page cursor.");
         IEnumerable<int> partitions = query.Grain.Length > 0
-            ? [runtime.Keys.PartitionFor(query.Grain)] : Enumerable.Range(0, runtime.Keys.Count);
+            ? [connection.Keys.PartitionFor(query.Grain)] : Enumerable.Range(0, connection.Keys.Count);
         var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : Portion;
         var portions = await Task.WhenAll(
-            partitions.Select(p => runtime.Store.Conflicts.ListAsync(p, after, query.Since, query.Until, portion)));
+            partitions.Select(p => connection.Store.Conflicts.ListAsync(p, after, query.Since, query.Until, portion)));
         var (chosen, next) = ConflictSelection.Choose(portions, IsWanted, query.Most);
-        var replays = await runtime.Store.Conflicts.ReadReplaysAsync();
+        var replays = await connection.Store.Conflicts.ReadReplaysAsync();
         var entries = await Task.WhenAll(chosen.Select(mark => ReadAsync(mark, replays)));
         return new ConflictPage(
             [.. entries.OfType<ConflictEntry>()], next?.ToString(), DateTimeOffset.FromUnixTimeMilliseconds(next?.At ?? 0));
@@ -43,20 +43,20 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
         bool IsWanted(ConflictMark mark) =>
             ConflictMarks.TryParse(mark.Name, out _, out var key)
             && (query.Type.Length == 0 || GrainTypes.OfStoreKey(key) == query.Type)
-            && (query.Grain.Length == 0 || (runtime.Keys.TryParse(key, out var grain, out _) && grain == query.Grain));
+            && (query.Grain.Length == 0 || (connection.Keys.TryParse(key, out var grain, out _) && grain == query.Grain));
     }
 
     /// <summary>Writes a discarded value again.</summary>
     /// <exception cref="ActiveActiveException">The store or the grain did not answer.</exception>
     public async Task<ConflictReplayFate> ReplayAsync(string grain, string state, string id)
     {
-        var record = await runtime.Store.Conflicts.FindAsync(runtime.Keys.Grain(grain, state).ToString(), id);
+        var record = await connection.Store.Conflicts.FindAsync(connection.Keys.Grain(grain, state).ToString(), id);
         if (record is null) return ConflictReplayFate.NotFound;
         if (record.Replay is not { } replay) return ConflictReplayFate.NotReplayable;
-        var reached = runtime.Merging.Reach(grain) ?? throw new NotFoundException($"there is no grain {grain}.");
+        var reached = merger.Reach(grain) ?? throw new NotFoundException($"there is no grain {grain}.");
         if (!await reached.Restore(state, new EncodedDelta(record.Schema, replay))) return ConflictReplayFate.AlreadyShown;
         // The write stands even if the note fails.
-        await runtime.Store.Conflicts.NoteReplayAsync(NameOf(grain, state, id), runtime.Time.GetUtcNow())
+        await connection.Store.Conflicts.NoteReplayAsync(NameOf(grain, state, id), time.GetUtcNow())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return ConflictReplayFate.Replayed;
     }
@@ -66,8 +66,8 @@ internal sealed class ConflictLedger(ReplicationRuntime runtime)
     /// <summary>The index may name a record that was never written.</summary>
     private async Task<ConflictEntry?> ReadAsync(ConflictMark mark, IReadOnlyDictionary<string, DateTimeOffset> replays)
     {
-        if (!ConflictMarks.TryParse(mark.Name, out var slot, out var key) || !runtime.Keys.TryParse(key, out var grain, out var state)
-            || await runtime.Store.Conflicts.ReadAsync(key, slot) is not { } record)
+        if (!ConflictMarks.TryParse(mark.Name, out var slot, out var key) || !connection.Keys.TryParse(key, out var grain, out var state)
+            || await connection.Store.Conflicts.ReadAsync(key, slot) is not { } record)
             return null;
         return new ConflictEntry
         {
@@ -144,11 +144,9 @@ internal static class ConflictSelection
 internal sealed class ConflictGrain(IServiceProvider services) : Grain, IConflictGrain, IIncomingGrainCallFilter
 {
     /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
-    private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
+    private readonly ConflictLedger? _ledger = services.GetService<ConflictLedger>();
 
-    private ConflictLedger Ledger =>
-        _runtime is { } runtime
-        ? new ConflictLedger(runtime) : throw new SiteUnavailableException("this site runs without replicated state.");
+    private ConflictLedger Ledger => _ledger ?? throw new SiteUnavailableException("this site runs without replicated state.");
 
     Task IIncomingGrainCallFilter.Invoke(IIncomingGrainCallContext context) => ToldFailures.TellOperatorAsync(context.Invoke());
 

@@ -1,7 +1,6 @@
 using System.Buffers;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Metadata;
@@ -15,7 +14,10 @@ internal interface IClassFormats
 }
 
 /// <summary>Finds out when every silo of every site reads format 2, and notes that in the site's store for good. Thread-safe.</summary>
-internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceProvider services, ILogger logger) : IClassFormats
+internal sealed partial class ClassFormats(
+    SiteFormatVote siteVote, StoreConnection connection, ReplicationPeers peers, SiteRegistry registry,
+    IOptions<SiteLinkOptions> linkOptions, IOptions<ReplicationOptions> options, TimeProvider time, ILogger<ClassFormats> logger)
+    : IClassFormats
 {
     /// <summary>Grain property by which a silo tells the others in its cluster which format it allows.</summary>
     public const string GrainProperty = "aa.class-format";
@@ -55,7 +57,7 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
 
     /// <summary>Waits a little for the first answers, so that a grain's first write does not use format 1 for nothing.</summary>
     public async Task WhenAskedAsync(CancellationToken cancellationToken) =>
-        await _asked.Task.WaitAsync(10 * Patience, runtime.Time, cancellationToken)
+        await _asked.Task.WaitAsync(10 * Patience, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>For a state that was too large in a silo's first moments: whether the first answers have lifted that limit.</summary>
@@ -69,9 +71,9 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task ReadAsync(IReadOnlyDictionary<string, string> notes, CancellationToken cancellationToken)
     {
-        _isNew = notes.ContainsKey(NewNote) || (await runtime.Sites.ListAsync(cancellationToken) is []
-            && await runtime.Store.NoteClassAsync(NewNote, "yes", cancellationToken) is not null);
-        var isAllowed = runtime.Options.StateClassFormat >= (int)ClassFormat.Two;
+        _isNew = notes.ContainsKey(NewNote) || (await registry.ListAsync(cancellationToken) is []
+            && await connection.Store.NoteClassAsync(NewNote, "yes", cancellationToken) is not null);
+        var isAllowed = options.Value.StateClassFormat >= (int)ClassFormat.Two;
         if (isAllowed && notes.ContainsKey(FormatNote)) _format = ClassFormat.Two;
         _isSettled = !isAllowed || _format == ClassFormat.Two;
         if (_isSettled) _asked.SetResult();
@@ -81,9 +83,9 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task NoteAgainAsync(CancellationToken cancellationToken)
     {
-        if (_isNew) await runtime.Store.NoteClassAsync(NewNote, "yes", cancellationToken);
+        if (_isNew) await connection.Store.NoteClassAsync(NewNote, "yes", cancellationToken);
         if (_isSettled && _format == ClassFormat.Two)
-            await runtime.Store.NoteClassAsync(FormatNote, $"{(int)ClassFormat.Two}", cancellationToken);
+            await connection.Store.NoteClassAsync(FormatNote, $"{(int)ClassFormat.Two}", cancellationToken);
     }
 
     /// <summary>Asks until all agree.</summary>
@@ -91,7 +93,7 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     {
         try
         {
-            for (var isLogged = false; !_isSettled; await Task.Delay(_isSettled ? TimeSpan.Zero : Patience, runtime.Time, stopping))
+            for (var isLogged = false; !_isSettled; await Task.Delay(_isSettled ? TimeSpan.Zero : Patience, time, stopping))
             {
                 var answers = await AskAsync(stopping);
                 _format = FormatVotes.Decide(answers, _isNew);
@@ -109,27 +111,12 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
         }
     }
 
-    /// <summary>What the silos of this site say.</summary>
-    public FormatVote VoteOfSite()
-    {
-        var manifests = services.GetRequiredService<IClusterManifestProvider>().Current.Silos;
-        var members = services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot;
-        // A silo that is starting may not know the others yet.
-        if (members.GetSiloStatus(runtime.Silo) != SiloStatus.Active) return FormatVote.Unknown;
-        var votes = members.Members.Values
-            .Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.Joining) && !member.SiloAddress.Equals(runtime.Silo))
-            .Select(member => !manifests.TryGetValue(member.SiloAddress, out var manifest) ? FormatVote.Unknown
-                // A silo sets the property on all its grain types, or on none.
-                : manifest.Grains.Values.First().Properties.ContainsKey(GrainProperty) ? FormatVote.Yes : FormatVote.No);
-        return votes.Append(runtime.Options.StateClassFormat >= (int)ClassFormat.Two ? FormatVote.Yes : FormatVote.No).Min();
-    }
-
     /// <summary>A state must fit the hub or the site link, or its writes would be acknowledged and never replicate.</summary>
     private StateSizes SizesInTwo()
     {
-        if (!runtime.Peers.Any()) return StateSizes.Any;
-        var room = services.GetRequiredService<IOptions<SiteLinkOptions>>().Value.MaxPayloadBytes - LinkOverhead;
-        SizeLimit carried = runtime.Link.IsEnabled
+        if (!peers.All.Any()) return StateSizes.Any;
+        var room = linkOptions.Value.MaxPayloadBytes - LinkOverhead;
+        SizeLimit carried = peers.Link.IsEnabled
             ? new(Math.Max(HubRoom.MostDelta, room), "raise SiteLink:MaxPayloadBytes in every site to the state's size plus 16 KiB")
             : new(HubRoom.MostDelta, "turn on the site link (SiteLink:ListenUrl), which carries what is too large for the hub");
         return new StateSizes { Grown = carried, Carried = carried, HubBytes = HubRoom.MostDelta };
@@ -139,37 +126,37 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     {
         const string Remedy = "run this release with Replication:StateClassFormat=2 in every silo of every site: until all have said so, "
             + "a Replication:MaxStateBytes above 900,000 does not apply";
-        if (runtime.Options.MaxStateBytes <= HubRoom.MostDelta) return SizesInTwo() with { Merged = new(EarlierReadableBytes, Remedy) };
+        if (options.Value.MaxStateBytes <= HubRoom.MostDelta) return SizesInTwo() with { Merged = new(EarlierReadableBytes, Remedy) };
         return SizesInTwo() with
         {
             Grown = new(EarlierDefaultBytes, Remedy),
             // Only where the way back is asked for. A vote may be open for a moment, and a refused merge is parked.
-            Merged = runtime.Options.StateClassFormat < (int)ClassFormat.Two ? new(EarlierReadableBytes, Remedy) : SizeLimit.None,
+            Merged = options.Value.StateClassFormat < (int)ClassFormat.Two ? new(EarlierReadableBytes, Remedy) : SizeLimit.None,
         };
     }
 
     private async Task<FormatVote[]> AskAsync(CancellationToken stopping)
     {
-        IEnumerable<SiteId> peers = runtime.MembersAndConnected;
+        IEnumerable<SiteId> sites = peers.MembersAndConnected;
         try
         {
             // A site that an operator has removed may never answer again.
-            peers = peers.Intersect(await runtime.Sites.OthersAsync(stopping));
+            sites = sites.Intersect(await registry.OthersAsync(stopping));
         }
         catch (ActiveActiveException)
         {
             // Then all are asked.
         }
 
-        return [.. await Task.WhenAll(peers.Select(peer => AskAsync(peer, stopping))), VoteOfSite()];
+        return [.. await Task.WhenAll(sites.Select(peer => AskAsync(peer, stopping))), siteVote.Read()];
     }
 
     private async Task<FormatVote> AskAsync(SiteId site, CancellationToken stopping)
     {
         try
         {
-            var peer = runtime.Link.GetPeer(site);
-            await peer.WaitForConnectionAsync(stopping).WaitAsync(Patience, runtime.Time, stopping);
+            var peer = peers.Link.GetPeer(site);
+            await peer.WaitForConnectionAsync(stopping).WaitAsync(Patience, time, stopping);
             var answer = await peer.CallAsync(ClassFormatHandler.Name, ReadOnlyMemory<byte>.Empty, Patience, stopping);
             return answer.Span is [<= (byte)FormatVote.Yes and var vote] ? (FormatVote)vote : FormatVote.Unknown;
         }
@@ -183,7 +170,7 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     {
         try
         {
-            await runtime.Store.NoteClassAsync(FormatNote, $"{(int)ClassFormat.Two}", stopping);
+            await connection.Store.NoteClassAsync(FormatNote, $"{(int)ClassFormat.Two}", stopping);
             return true;
         }
         catch (ActiveActiveException)
@@ -201,14 +188,33 @@ internal sealed partial class ClassFormats(ReplicationRuntime runtime, IServiceP
     private static partial void LogReleased(ILogger logger);
 }
 
+/// <summary>Whether all silos of this site allow format 2.</summary>
+internal sealed class SiteFormatVote(
+    IClusterManifestProvider cluster, IClusterMembershipService membership, ILocalSiloDetails silo, IOptions<ReplicationOptions> options)
+{
+    public FormatVote Read()
+    {
+        var manifests = cluster.Current.Silos;
+        var members = membership.CurrentSnapshot;
+        // A silo that is starting may not know the others yet.
+        if (members.GetSiloStatus(silo.SiloAddress) != SiloStatus.Active) return FormatVote.Unknown;
+        var votes = members.Members.Values
+            .Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.Joining) && !member.SiloAddress.Equals(silo.SiloAddress))
+            .Select(member => !manifests.TryGetValue(member.SiloAddress, out var manifest) ? FormatVote.Unknown
+                // A silo sets the property on all its grain types, or on none.
+                : manifest.Grains.Values.First().Properties.ContainsKey(ClassFormats.GrainProperty) ? FormatVote.Yes : FormatVote.No);
+        return votes.Append(options.Value.StateClassFormat >= (int)ClassFormat.Two ? FormatVote.Yes : FormatVote.No).Min();
+    }
+}
+
 /// <summary>Tells another site whether all silos here allow format 2: one byte, a <see cref="FormatVote"/>.</summary>
-internal sealed class ClassFormatHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class ClassFormatHandler(SiteFormatVote siteVote) : ISiteLinkHandler
 {
     public const string Name = "replication.class-format-2";
 
     public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        response.Write([(byte)runtime.Formats.VoteOfSite()]);
+        response.Write([(byte)siteVote.Read()]);
         return ValueTask.CompletedTask;
     }
 }

@@ -7,7 +7,8 @@ namespace ActiveActive.Replication;
 /// Keeps the store's notes on kinds of states and removed sites in step with the arbiter's (O8). The store's are a copy, with which a
 /// silo starts while the arbiter is away.
 /// </summary>
-internal sealed partial class NoteKeeper(ReplicationRuntime runtime, Lazy<IDataNotes?> arbiter, ILogger logger)
+internal sealed partial class NoteKeeper(
+    StoreConnection connection, SiteRegistry registry, Lazy<IDataNotes?> arbiter, TimeProvider time, ILogger<NoteKeeper> logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
@@ -19,20 +20,20 @@ internal sealed partial class NoteKeeper(ReplicationRuntime runtime, Lazy<IDataN
     private volatile bool _isDue;
 
     /// <summary>Has the application's states compared with the notes, unless those are lost and the arbiter is away.</summary>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(StateKinds kinds, CancellationToken cancellationToken)
     {
         await CopyToStoreAsync(cancellationToken);
-        if (await TryExchangeAsync(cancellationToken) || !_seen.IsEmpty) await CompareAsync(cancellationToken);
+        if (await TryExchangeAsync(cancellationToken) || !_seen.IsEmpty) await CompareAsync(kinds, cancellationToken);
     }
 
-    public async Task RunAsync(CancellationToken stopping)
+    public async Task RunAsync(StateKinds kinds, CancellationToken stopping)
     {
-        using var timer = SharedTicks.Every(Period, runtime.Time);
-        for (var looked = runtime.Time.GetTimestamp(); await timer.WaitForNextTickAsync(stopping);)
+        using var timer = SharedTicks.Every(Period, time);
+        for (var looked = time.GetTimestamp(); await timer.WaitForNextTickAsync(stopping);)
         {
-            if (!_isDue && runtime.Time.GetElapsedTime(looked) < LookEvery) continue;
-            (_isDue, looked) = (false, runtime.Time.GetTimestamp());
-            if (await TryExchangeAsync(stopping) && !runtime.Kinds.AreKnown) await TryAsync(() => CompareAsync(stopping));
+            if (!_isDue && time.GetElapsedTime(looked) < LookEvery) continue;
+            (_isDue, looked) = (false, time.GetTimestamp());
+            if (await TryExchangeAsync(stopping) && !kinds.AreKnown) await TryAsync(() => CompareAsync(kinds, stopping));
         }
     }
 
@@ -42,21 +43,21 @@ internal sealed partial class NoteKeeper(ReplicationRuntime runtime, Lazy<IDataN
         if (arbiter.Value is not { } notes) return;
         foreach (var (name, value) in await notes.ExchangeKindsAsync(_seen, cancellationToken)) _seen.TryAdd(name, value);
         await CopyToStoreAsync(cancellationToken);
-        await runtime.Sites.FollowAsync(await notes.ReadRemovedAsync(cancellationToken), cancellationToken);
+        await registry.FollowAsync(await notes.ReadRemovedAsync(cancellationToken), cancellationToken);
     });
 
-    private async Task CompareAsync(CancellationToken cancellationToken)
+    private async Task CompareAsync(StateKinds kinds, CancellationToken cancellationToken)
     {
-        await runtime.Kinds.CompareAsync(runtime.Store, _seen.ToDictionary(), cancellationToken);
+        await kinds.CompareAsync(connection.Store, _seen.ToDictionary(), cancellationToken);
         if (!_isDue) await TryExchangeAsync(cancellationToken);
     }
 
     private async Task CopyToStoreAsync(CancellationToken cancellationToken)
     {
-        var stored = await runtime.Store.ReadClassNotesAsync(cancellationToken);
+        var stored = await connection.Store.ReadClassNotesAsync(cancellationToken);
         foreach (var (name, value) in StateKinds.NotesAmong(stored)) _seen[name] = value;
         await Task.WhenAll(_seen.Where(note => !stored.ContainsKey(note.Key))
-            .Select(note => runtime.Store.NoteClassAsync(note.Key, note.Value, cancellationToken)));
+            .Select(note => connection.Store.NoteClassAsync(note.Key, note.Value, cancellationToken)));
     }
 
     private async Task<bool> TryAsync(Func<Task> work)

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using ActiveActive.SiteLink;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ActiveActive.Replication;
 
@@ -9,21 +8,18 @@ namespace ActiveActive.Replication;
 /// Tells the other sites that a grain type has shared states which its class does not declare. Only the site that serves one can see that,
 /// and <see cref="StateKinds"/> has to know it in all. Thread-safe.
 /// </summary>
-internal sealed class UndeclaredStates(IServiceProvider services, TimeProvider time)
+internal sealed class UndeclaredStates(ReplicationPeers peers, NoteKeeper noteKeeper, StopSignal stop, TimeProvider time)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<GrainType, bool> _told = new();
 
-    // Resolved late: it depends on this class.
-    private ReplicationRuntime Runtime => field ??= services.GetRequiredService<ReplicationRuntime>();
-
     /// <summary>Waits for one attempt. A site that is away is told when it returns.</summary>
     public Task TellAsync(GrainType type) => !_told.TryAdd(type, true) ? Task.CompletedTask : Task.WhenAll(
-        Runtime.Link.Peers.Select(async peer =>
+        peers.Link.Peers.Select(async peer =>
         {
             if (!await TryTellAsync(peer, type)) _ = Task.Run(() => KeepTellingAsync(peer, type));
-        }).Append(Runtime.Notes.TryExchangeAsync(Runtime.Stopping)));
+        }).Append(noteKeeper.TryExchangeAsync(stop.Token)));
 
     private static async Task<bool> TryTellAsync(ISiteLinkPeer peer, GrainType type)
     {
@@ -40,7 +36,7 @@ internal sealed class UndeclaredStates(IServiceProvider services, TimeProvider t
 
     private async Task KeepTellingAsync(ISiteLinkPeer peer, GrainType type)
     {
-        do await Task.Delay(Patience, time, Runtime.Stopping);
+        do await Task.Delay(Patience, time, stop.Token);
         while (!await TryTellAsync(peer, type));
     }
 }

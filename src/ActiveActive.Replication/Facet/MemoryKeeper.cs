@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActiveActive.Protocol.Replication;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -8,10 +9,10 @@ namespace ActiveActive.Replication;
 /// need no comparison of their own. If the store does not answer in time, the calls compare by themselves.
 /// </summary>
 /// <remarks><see cref="TryKeep"/> may be called from any thread.</remarks>
-internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
+internal sealed class MemoryKeeper(StoreConnection connection, IOptions<ReplicationOptions> options, TimeProvider time) : IDisposable
 {
     /// <summary>Short enough that no memory gets too old between two turns.</summary>
-    private readonly TimeSpan _pause = runtime.Options.MaxMemoryAge / 10;
+    private readonly TimeSpan _pause = options.Value.MaxMemoryAge / 10;
 
     private readonly ConcurrentQueue<IKeptMemory> _new = new();
     private readonly List<IKeptMemory> _kept = [];
@@ -21,11 +22,18 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
     /// <summary>States currently kept fresh.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary><see cref="ReplicationOptions.MaxMemoryAge"/> in the clock's own units.</summary>
+    public MemoryAge Age { get; } = new((long)(options.Value.MaxMemoryAge.TotalSeconds * time.TimestampFrequency));
+
+    /// <summary>The call's own bound, if it is stricter. A request sent when the call begins always meets it.</summary>
+    public MemoryAge Within(TimeSpan age) =>
+        age >= options.Value.MaxMemoryAge ? Age : new((long)(Math.Max(0, age.TotalSeconds) * time.TimestampFrequency) + 1);
+
     /// <summary>Keeps a state fresh until it <see cref="IKeptMemory.Leave"/>s.</summary>
     /// <returns>False if the limit is reached; its calls then check it themselves.</returns>
     public bool TryKeep(IKeptMemory memory)
     {
-        if (Interlocked.Increment(ref _count) > runtime.Options.MaxGrainsKeptRecent)
+        if (Interlocked.Increment(ref _count) > options.Value.MaxGrainsKeptRecent)
         {
             Interlocked.Decrement(ref _count);
             return false;
@@ -44,7 +52,7 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
             {
                 // An idle silo sleeps.
                 if (Count == 0) await _signal.WaitAsync(cancellationToken);
-                await Task.Delay(_pause, runtime.Time, cancellationToken);
+                await Task.Delay(_pause, time, cancellationToken);
                 await TurnAsync();
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -63,22 +71,22 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
     public async Task TurnAsync()
     {
         while (_new.TryDequeue(out var memory)) _kept.Add(memory);
-        var now = runtime.Time.GetTimestamp();
+        var now = time.GetTimestamp();
         var aging = new List<IKeptMemory>();
         _kept.RemoveAll(memory =>
         {
-            if (!memory.IsActive || !runtime.Memory.IsInUse(memory.CalledAt, now))
+            if (!memory.IsActive || !Age.IsInUse(memory.CalledAt, now))
             {
                 memory.Leave();
                 Interlocked.Decrement(ref _count);
                 return true;
             }
 
-            if (runtime.Memory.IsAging(memory.ConfirmedAt, now)) aging.Add(memory);
+            if (Age.IsAging(memory.ConfirmedAt, now)) aging.Add(memory);
             return false;
         });
         // No more at once than one partition's queue holds: the store sheds the rest.
-        foreach (var together in aging.Chunk(runtime.Options.Store.QueueLength)) await Task.WhenAll(together.Select(LookAsync));
+        foreach (var together in aging.Chunk(options.Value.Store.QueueLength)) await Task.WhenAll(together.Select(LookAsync));
     }
 
     public void Dispose() => _signal.Dispose();
@@ -86,8 +94,8 @@ internal sealed class MemoryKeeper(ReplicationRuntime runtime) : IDisposable
     private async Task LookAsync(IKeptMemory memory)
     {
         // The answer is as old as the request, and belongs to the store known at that time.
-        var (sent, incarnation) = (runtime.Time.GetTimestamp(), runtime.Store.IncarnationOf(memory.Partition));
-        memory.OnFound(await runtime.Store.LookAsync(memory.Partition, memory.Key), incarnation, sent);
+        var (sent, incarnation) = (time.GetTimestamp(), connection.Store.IncarnationOf(memory.Partition));
+        memory.OnFound(await connection.Store.LookAsync(memory.Partition, memory.Key), incarnation, sent);
     }
 }
 

@@ -61,20 +61,8 @@ internal static partial class RemoteMerges
     /// </summary>
     public static void Observe<T>(ReplicatedStateFacet<T> facet, Causal<T> delta) where T : class, IDotStore<T>
     {
-        if (!facet.Replica.Accepts(delta.Value.LatestStamp, facet.Runtime.Time.GetUtcNow()) && facet.Runtime.IsClockWarningDue())
-            LogClockAhead(facet.Logger, facet.Context.GrainId, facet.Name, facet.Runtime.Options.MaxClockAhead);
-    }
-
-    /// <summary>Counts the conflicts that a committed write has found.</summary>
-    public static void Count(ReplicationRuntime runtime, string grain, ConflictEntries conflicts)
-    {
-        foreach (var conflict in conflicts.Found)
-        {
-            var (kept, other) = (conflict.Kept.Dot.Life.Site, conflict.Other.Dot.Life.Site);
-            // A removal names no site.
-            var peer = new[] { kept, other }.Concat(runtime.Peers).FirstOrDefault(site => !site.IsNone && site != runtime.Site, other);
-            if (!conflict.LosesNothing) runtime.Lags.Conflict(peer, GrainTypes.Of(grain));
-        }
+        if (!facet.Replica.Accepts(delta.Value.LatestStamp, facet.Shared.Time.GetUtcNow()) && facet.Shared.Merges.IsClockWarningDue())
+            LogClockAhead(facet.Logger, facet.Context.GrainId, facet.Name, facet.Shared.Limits.MaxClockAhead);
     }
 
     public static bool TryDecode<T>(
@@ -85,7 +73,7 @@ internal static partial class RemoteMerges
         if (schema > facet.Schema) return false;
         try
         {
-            decoded = Causal<T>.Decode(delta, facet.Runtime.Limits.Decoding, isOlder: schema < facet.Schema);
+            decoded = Causal<T>.Decode(delta, facet.Shared.Limits.Decoding, isOlder: schema < facet.Schema);
             return true;
         }
         catch (CrdtFormatException error)
@@ -106,6 +94,32 @@ internal static partial class RemoteMerges
 
     [LoggerMessage(3, LogLevel.Error, "{Grain}/{State}: merging a delta of another site threw")]
     private static partial void LogMergeFailed(ILogger logger, Exception error, GrainId grain, string state);
+}
+
+/// <summary>Reports what merges find: conflicts, and clocks that are ahead. One per silo. Thread-safe.</summary>
+internal sealed class MergeReporter(ReplicationPeers peers, ReplicationLags lags, TimeProvider time)
+{
+    private long _clockWarnedAt;
+
+    /// <summary>Counts the conflicts that a committed write has found.</summary>
+    public void Count(string grain, ConflictEntries conflicts)
+    {
+        foreach (var conflict in conflicts.Found)
+        {
+            var (kept, other) = (conflict.Kept.Dot.Life.Site, conflict.Other.Dot.Life.Site);
+            // A removal names no site.
+            var peer = new[] { kept, other }.Concat(peers.All).FirstOrDefault(site => !site.IsNone && site != peers.OwnSite, other);
+            if (!conflict.LosesNothing) lags.Conflict(peer, GrainTypes.Of(grain));
+        }
+    }
+
+    /// <summary>True at most once a minute: a wrong clock stamps every write of its site.</summary>
+    public bool IsClockWarningDue()
+    {
+        var last = Volatile.Read(ref _clockWarnedAt);
+        return (last == 0 || time.GetElapsedTime(last) >= TimeSpan.FromMinutes(1))
+            && Interlocked.CompareExchange(ref _clockWarnedAt, time.GetTimestamp(), last) == last;
+    }
 }
 
 /// <summary>

@@ -15,7 +15,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     : IReplicatedState<T>, IActivatedReplica, ILifecycleObserver where T : class, IDotStore<T>
 {
     private readonly IGrainContext _context;
-    private readonly ReplicationRuntime _runtime;
+    private readonly FacetDependencies _shared;
     private readonly ILogger _logger;
     private readonly GrainReplica<T> _replica;
     private readonly int _partition;
@@ -28,16 +28,20 @@ internal sealed partial class ReplicatedStateFacet<T>
     private volatile ShipNote? _shipped;
 
     public ReplicatedStateFacet(
-        IGrainContext context, ReplicationRuntime runtime, string name, int schema, ConflictRules conflicts,
+        IGrainContext context, FacetDependencies shared, string name, int schema, ConflictRules conflicts,
         ILogger<ReplicatedStateFacet<T>> logger)
     {
-        (_context, _runtime, _schema, _logger, Name) = (context, runtime, schema, logger, name);
+        _context = context;
+        _shared = shared;
+        _schema = schema;
+        _logger = logger;
+        Name = name;
         var grain = context.GrainId.ToString();
-        Key = runtime.Keys.Grain(grain, name).ToString();
+        Key = shared.Connection.Keys.Grain(grain, name).ToString();
         _grainAt = Key.Length - grain.Length;
-        _partition = runtime.Keys.PartitionFor(grain);
+        _partition = shared.Connection.Keys.PartitionFor(grain);
         _replica = new GrainReplica<T>(
-            Key, schema, runtime.Limits, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), conflicts);
+            Key, schema, shared.Limits, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))), conflicts);
         (Loader, Memory) = (new(this), new(this));
     }
 
@@ -56,7 +60,7 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     public bool IsActive => _isActive;
 
-    public ReplicationRuntime Runtime => _runtime;
+    public FacetDependencies Shared => _shared;
 
     public GrainReplica<T> Replica => _replica;
 
@@ -98,7 +102,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         using var span = StateTraces.Begin("replicated change", _context.GrainId, Name);
         ArgumentNullException.ThrowIfNull(mutation);
         RefuseWithinTransaction();
-        _runtime.Kinds.Require(_context.GrainId, Name);
+        _shared.Kinds.Require(_context.GrainId, Name);
         cancellationToken.ThrowIfCancellationRequested();
         EnvelopeCodec.RequireName(Key.AsSpan(_grainAt));
         var caller = CapturedContext.Capture();
@@ -113,7 +117,7 @@ internal sealed partial class ReplicatedStateFacet<T>
             Spelling = write.Spelling,
         };
         var step = CallEffects.Current?.BeginStep();
-        var isFormatKnown = _runtime.Formats.HasAsked;
+        var isFormatKnown = _shared.Formats.HasAsked;
         ChangeOutcome outcome;
         try
         {
@@ -123,18 +127,18 @@ internal sealed partial class ReplicatedStateFacet<T>
         catch (ActiveActiveException error)
         {
             step?.OnFailed(error);
-            if (error is StateTooLargeException && !isFormatKnown && await _runtime.Formats.AllowsLargeStatesAsync(cancellationToken))
+            if (error is StateTooLargeException && !isFormatKnown && await _shared.Formats.AllowsLargeStatesAsync(cancellationToken))
                 return await ApplyAsync(mutation, write, cancellationToken);
             IRefusalLog.Tell(_context, error);
             if (error is StateTooLargeException large) DataLimit.ReplicatedState.Report(_context, large.Actual, large.Limit);
-            if (error is not ConflictException && change.Task.IsCompleted) _runtime.Metrics.WriteFailed(error.Outcome);
+            if (error is not ConflictException && change.Task.IsCompleted) _shared.Metrics.WriteFailed(error.Outcome);
             throw;
         }
 
-        DataLimit.ReplicatedState.Report(_context, StoredBytes, Math.Min(_runtime.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
+        DataLimit.ReplicatedState.Report(_context, StoredBytes, Math.Min(_shared.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
         if (write.Ack != Ack.Local)
-            await RemoteAcks.ConfirmAsync(
-                _runtime, ApplyRequest.Write(_context.GrainId.ToString(), Name, new EncodedDelta(_schema, _replica.State.Encode())),
+            await _shared.Acks.ConfirmAsync(
+                ApplyRequest.Write(_context.GrainId.ToString(), Name, new EncodedDelta(_schema, _replica.State.Encode())),
                 write.Ack, cancellationToken);
         return outcome == ChangeOutcome.Applied;
     }
@@ -173,7 +177,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     public async Task<BuriedGrain?> BuryAsync(string incarnation, long retired)
     {
         await Loader.PrepareRemovalAsync(incarnation);
-        var burial = new AwaitedBurial<T>(await _runtime.Retired.GetAsync(_partition, retired));
+        var burial = new AwaitedBurial<T>(await _shared.Retired.GetAsync(_partition, retired));
         Enqueue(burial);
         await burial.Task;
         return BuriedGrain.Of(new Burial(burial.Found, burial.Lives, _replica.Version));
@@ -182,7 +186,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     public async Task ForgetAsync(string incarnation, long retired)
     {
         await Loader.PrepareRemovalAsync(incarnation);
-        var forgetting = new AwaitedForgetting<T>(await _runtime.Retired.GetAsync(_partition, retired));
+        var forgetting = new AwaitedForgetting<T>(await _shared.Retired.GetAsync(_partition, retired));
         Enqueue(forgetting);
         await forgetting.Task;
     }
@@ -215,7 +219,7 @@ internal sealed partial class ReplicatedStateFacet<T>
     private Causal<T> Visible()
     {
         RefuseWithinTransaction();
-        _runtime.Kinds.Require(_context.GrainId, Name);
+        _shared.Kinds.Require(_context.GrainId, Name);
         if (Loader.Failure is not { } failure) return Loader.Shown;
         // The next call gets a new activation, which reads again.
         _context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationError, "its replicated state could not be read"));
@@ -224,10 +228,10 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     async Task ILifecycleObserver.OnStart(CancellationToken cancellationToken)
     {
-        _runtime.Directory.Add(this);
-        _runtime.Remembered.Add(_context, Memory);
+        _shared.Directory.Add(this);
+        _shared.Remembered.Add(_context, Memory);
         // A stand-in may be merging into this state: wait, so that the read sees it.
-        await _runtime.StandIns.EndAsync(Grain, Name).WaitAsync(cancellationToken);
+        await _shared.StandIns.EndAsync(Grain, Name).WaitAsync(cancellationToken);
         try
         {
             await Loader.LoadAsync();
@@ -245,8 +249,8 @@ internal sealed partial class ReplicatedStateFacet<T>
 
     async Task ILifecycleObserver.OnStop(CancellationToken cancellationToken)
     {
-        _runtime.Directory.Remove(this);
-        _runtime.Remembered.Remove(_context);
+        _shared.Directory.Remove(this);
+        _shared.Remembered.Remove(_context);
         await RestAsync(cancellationToken);
     }
 
@@ -255,7 +259,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         if (_pump is { } running)
             await running.WaitAsync(cancellationToken).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (_replica is { IsIdle: true, UnusedLife: { } life }) _runtime.Lives.Return(_partition, life);
+        if (_replica is { IsIdle: true, UnusedLife: { } life }) _shared.Lives.Return(_partition, life);
     }
 
     public void Enqueue(ReplicaChange<T> change)
@@ -282,12 +286,12 @@ internal sealed partial class ReplicatedStateFacet<T>
         while (true)
         {
             TakeNotes();
-            (_replica.WritesPatches, _replica.Sizes) = _runtime.Formats.LargeStates;
+            (_replica.WritesPatches, _replica.Sizes) = _shared.Formats.LargeStates;
             ReplicaStep step = default;
-            var (began, confirmations) = (_runtime.Time.GetTimestamp(), _replica.Confirmations);
+            var (began, confirmations) = (_shared.Time.GetTimestamp(), _replica.Confirmations);
             try
             {
-                step = _replica.Next(_runtime.Time.GetUtcNow());
+                step = _replica.Next(_shared.Time.GetUtcNow());
                 if (step.Kind == ReplicaStepKind.None)
                 {
                     _pump = null;
@@ -302,11 +306,11 @@ internal sealed partial class ReplicatedStateFacet<T>
                 var unknown = error is not ActiveActiveException { Outcome: CallOutcome.NotApplied };
                 // Not logged for comparisons: there may be one for every call, and the callers are told.
                 if (!step.IsComparison) LogStoreFailed(_logger, _context.GrainId, Name, step.Kind, error.Message);
-                var took = _runtime.Time.GetElapsedTime(began);
+                var took = _shared.Time.GetElapsedTime(began);
                 var pause = _replica.OnStoreFailed(error, unknown, took) - took;
                 Loader.OnStoreFailed(step, error, unknown);
                 Memory.OnNotConfirmed(step, began, error);
-                if (pause > TimeSpan.Zero) await Task.Delay(pause, _runtime.Time);
+                if (pause > TimeSpan.Zero) await Task.Delay(pause, _shared.Time);
             }
         }
     }
@@ -322,23 +326,23 @@ internal sealed partial class ReplicatedStateFacet<T>
                 await Loader.ReadAsync();
                 break;
             case ReplicaStepKind.ReserveLife:
-                _replica.OnLife(await _runtime.Lives.TakeAsync(_partition));
+                _replica.OnLife(await _shared.Lives.TakeAsync(_partition));
                 break;
             case ReplicaStepKind.LookUp:
                 _replica.OnLookedUp(
-                    await _runtime.Store.Operations.FindAsync(_partition, Key, step.Operations!), _runtime.Time.GetUtcNow());
+                    await _shared.Store.Operations.FindAsync(_partition, Key, step.Operations!), _shared.Time.GetUtcNow());
                 break;
             default:
                 var before = _replica.State;
                 HasMerged = false;
-                var commit = await _runtime.Store.WriteAsync(_partition, step.Write!);
+                var commit = await _shared.Store.WriteAsync(_partition, step.Write!);
                 TakeNotes();
-                if (commit.Status == GrainCommitStatus.LivesRetired) _runtime.Retired.Forget(_partition);
+                if (commit.Status == GrainCommitStatus.LivesRetired) _shared.Retired.Forget(_partition);
                 _replica.OnWritten(commit);
                 if (commit.Status == GrainCommitStatus.Committed)
                 {
-                    if (step.Write!.Pending is not null) _runtime.Relay.Mark(_partition, Key);
-                    if (step.Write.Conflicts is { } conflicts) RemoteMerges.Count(_runtime, Grain, conflicts);
+                    if (step.Write!.Pending is not null) _shared.Relay.Mark(_partition, Key);
+                    if (step.Write.Conflicts is { } conflicts) _shared.Merges.Count(Grain, conflicts);
                     if (HasMerged) Tell(before.Value);
                 }
 

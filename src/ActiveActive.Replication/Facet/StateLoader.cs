@@ -33,7 +33,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <summary>Ensures that what follows runs on a state read under this incarnation.</summary>
     public async Task ExpectAsync(string incarnation)
     {
-        await facet.Runtime.Store.ExpectAsync(facet.Partition, incarnation);
+        await facet.Shared.Store.ExpectAsync(facet.Partition, incarnation);
         if (DamagedStates.IsToBeReadAgain(facet.Key))
         {
             await ReadAgainAsync();
@@ -48,7 +48,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <summary>Refuses early while the partition moves: a write that the store refuses would take callers' changes with it.</summary>
     public async Task PrepareRemovalAsync(string incarnation)
     {
-        ConnectedStore.Require(facet.Partition, facet.Runtime.Store.Stores.RouteOf(facet.Partition), PartitionNeed.OnlyCopy);
+        ConnectedStore.Require(facet.Partition, facet.Shared.Store.Stores.RouteOf(facet.Partition), PartitionNeed.OnlyCopy);
         await ExpectAsync(incarnation);
         await LoadAsync();
     }
@@ -76,14 +76,14 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         GrainRecord record;
         do
         {
-            incarnation = facet.Runtime.Store.IncarnationOf(facet.Partition);
+            incarnation = facet.Shared.Store.IncarnationOf(facet.Partition);
             // Retired lives first, then the grain: if it is missing then, it was removed under lives that are known.
-            retired = await facet.Runtime.Retired.GetAsync(facet.Partition);
+            retired = await facet.Shared.Retired.GetAsync(facet.Partition);
             record = await ReadStoredAsync();
             // The read may find that the incarnation has changed. An emptied store mistaken for the old one would report no such grain, and
             // nobody would ask the other site for it.
         }
-        while (facet.Runtime.Store.IncarnationOf(facet.Partition) != incarnation);
+        while (facet.Shared.Store.IncarnationOf(facet.Partition) != incarnation);
         var isDamaged = IsDamaged(record);
         if (facet.Replica.IsSettling(incarnation))
         {
@@ -97,7 +97,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         // A copy that cannot be merged now matters only if the store lacks something.
         var missing = came is { } theirs && RemoteMerges.TryDecode(facet, theirs.Schema, theirs.Bytes, out _, out _)
             ? [theirs]
-            : await facet.Runtime.Missing.FetchAsync(facet.Partition, facet.Key, record.Version > 0, incarnation);
+            : await facet.Shared.Missing.FetchAsync(facet.Partition, facet.Key, record.Version > 0, incarnation);
         var known = Failure is null ? Shown : Causal<T>.Empty;
         Restored? restored = null;
         if (isDamaged) (record, restored) = await RestoreAsync(record, known, missing);
@@ -171,13 +171,13 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
 
     private async Task<GrainRecord> ReadStoredAsync()
     {
-        var record = await facet.Runtime.Store.ReadRenewedAsync(facet.Partition, facet.Key, facet.Runtime.Store.ReadAsync);
+        var record = await facet.Shared.Store.ReadRenewedAsync(facet.Partition, facet.Key, facet.Shared.Store.ReadAsync);
         if (record.Schema > facet.Schema || record.Delta.IsEmpty || record.Delta.Equals(record.State)
             || Decode(record.Schema, record.Delta) is not null) return record;
         // The state contains the damaged delta, so the whole state is shipped instead.
         LogDeltaDamaged(facet.Logger, facet.Context.GrainId, facet.Name);
-        await facet.Runtime.Store.Digests.RenewAsync(facet.Partition, facet.Key);
-        return await facet.Runtime.Store.ReadAsync(facet.Key);
+        await facet.Shared.Store.Digests.RenewAsync(facet.Partition, facet.Key);
+        return await facet.Shared.Store.ReadAsync(facet.Key);
     }
 
     /// <summary>Gives a record to the replica.</summary>
@@ -218,7 +218,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         if (pending is not null) whole = whole.Merge(pending);
         if (!isWhole)
         {
-            var (theirs, silent) = came.Count > 0 ? (came, []) : await facet.Runtime.Missing.FetchAllAsync(facet.Partition, facet.Key);
+            var (theirs, silent) = came.Count > 0 ? (came, []) : await facet.Shared.Missing.FetchAllAsync(facet.Partition, facet.Key);
             foreach (var state in theirs)
             {
                 if (state.Schema > facet.Schema) throw new SchemaTooNewException(facet.Key, state.Schema, facet.Schema);
@@ -255,7 +255,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             : $"no other site has it. Restore the store from a backup, or give the state up: delete the key '{facet.Key}' in the "
             + $"store and run 'activeactive repair'";
         return new SiteUnavailableException(
-            $"site {facet.Runtime.Site}'s stored copy of {facet.Context.GrainId}/{facet.Name} is damaged, and {remedy}.",
+            $"site {facet.Shared.Connection.Site}'s stored copy of {facet.Context.GrainId}/{facet.Name} is damaged, and {remedy}.",
             new FormatException());
     }
 
@@ -263,7 +263,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     {
         try
         {
-            return Causal<T>.Decode(bytes, facet.Runtime.Limits.Decoding, isOlder: schema < facet.Schema);
+            return Causal<T>.Decode(bytes, facet.Shared.Limits.Decoding, isOlder: schema < facet.Schema);
         }
         catch (CrdtFormatException)
         {

@@ -39,23 +39,23 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
 
     /// <remarks>A state that could not be read needs no check: using it throws.</remarks>
     public bool IsRecent =>
-        facet.Runtime.Memory.IsRecent(ConfirmedAt, facet.Runtime.Time.GetTimestamp()) || facet.Loader.Failure is not null;
+        facet.Shared.Keeper.Age.IsRecent(ConfirmedAt, facet.Shared.Time.GetTimestamp()) || facet.Loader.Failure is not null;
 
     public bool IsWithin(TimeSpan age) =>
-        Within(age).MayBeShown(ConfirmedAt, facet.Runtime.Time.GetTimestamp()) || facet.Loader.Failure is not null;
+        facet.Shared.Keeper.Within(age).MayBeShown(ConfirmedAt, facet.Shared.Time.GetTimestamp()) || facet.Loader.Failure is not null;
 
     public void OnCalled()
     {
-        Volatile.Write(ref _calledAt, facet.Runtime.Time.GetTimestamp());
+        Volatile.Write(ref _calledAt, facet.Shared.Time.GetTimestamp());
         if (_isKept) return;
         // First, because the keeper may let go of it at once.
         _isKept = true;
-        if (!facet.Runtime.Keeper.TryKeep(this)) _isKept = false;
+        if (!facet.Shared.Keeper.TryKeep(this)) _isKept = false;
     }
 
     void IKeptMemory.Leave() => _isKept = false;
 
-    public void Doubt() => Volatile.Write(ref _doubtedAt, facet.Runtime.Time.GetTimestamp());
+    public void Doubt() => Volatile.Write(ref _doubtedAt, facet.Shared.Time.GetTimestamp());
 
     void IKeptMemory.OnFound(GrainRecord? found, string incarnation, long sent) =>
         facet.Context.Scheduler.QueueAction(
@@ -64,8 +64,8 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
     public async ValueTask ConfirmAsync(TimeSpan? bound)
     {
         if (IsRecent && (bound is not { } age || IsWithin(age))) return;
-        var began = facet.Runtime.Time.GetTimestamp();
-        var memory = bound is null ? facet.Runtime.Memory : Within(bound.Value);
+        var began = facet.Shared.Time.GetTimestamp();
+        var memory = bound is null ? facet.Shared.Keeper.Age : facet.Shared.Keeper.Within(bound.Value);
         if (memory.MayBeShown(ConfirmedAt, began))
         {
             Compare();
@@ -84,11 +84,6 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
         }
     }
 
-    /// <summary>The call's own bound, if it is stricter. A request sent when the call begins always meets it.</summary>
-    private MemoryAge Within(TimeSpan age) => age >= facet.Runtime.Options.MaxMemoryAge
-        ? facet.Runtime.Memory
-        : new((long)(Math.Max(0, age.TotalSeconds) * facet.Runtime.Time.TimestampFrequency) + 1);
-
     private static SiteUnavailableException Unconfirmed(string reason) =>
         new($"this site's store did not confirm that the grain's cached state is current: {reason}");
 
@@ -100,13 +95,13 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
 
     public async Task CompareAsync()
     {
-        var incarnation = facet.Runtime.Store.IncarnationOf(facet.Partition);
+        var incarnation = facet.Shared.Store.IncarnationOf(facet.Partition);
         // Damaged metadata is reset and then differs from memory, so the grain is read and repaired.
-        var found = await facet.Runtime.Store.ReadRenewedAsync(facet.Partition, facet.Key, facet.Runtime.Store.ReadVersionAsync);
+        var found = await facet.Shared.Store.ReadRenewedAsync(facet.Partition, facet.Key, facet.Shared.Store.ReadVersionAsync);
         // The version went down. Before trusting that, check that this is still the same store.
         if (found.Version < facet.Replica.Version)
-            await facet.Runtime.Store.Stores.ShardOf(facet.Partition).Data.Session.RecognizeAsync(default);
-        facet.Runtime.Metrics.Remembered(facet.Replica.OnCompared(found, incarnation) ? MemoryComparison.Same : MemoryComparison.Behind);
+            await facet.Shared.Store.Stores.ShardOf(facet.Partition).Data.Session.RecognizeAsync(default);
+        facet.Shared.Metrics.Remembered(facet.Replica.OnCompared(found, incarnation) ? MemoryComparison.Same : MemoryComparison.Behind);
     }
 
     public void OnConfirmed(long sent)
@@ -123,8 +118,8 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
     {
         if (step.IsComparison)
         {
-            facet.Runtime.Metrics.Remembered(MemoryComparison.Failed);
-            var now = facet.Runtime.Time.GetTimestamp();
+            facet.Shared.Metrics.Remembered(MemoryComparison.Failed);
+            var now = facet.Shared.Time.GetTimestamp();
             _silentUntil = now + (now - sent);
         }
 
@@ -137,7 +132,7 @@ internal sealed class StateMemory<T>(ReplicatedStateFacet<T> facet) : IRemembere
         if (!facet.IsActive || sent <= _confirmedAt) return;
         if (found is not null && facet.Replica.IsWhatStoreHas(found, incarnation))
         {
-            facet.Runtime.Metrics.Remembered(MemoryComparison.Same);
+            facet.Shared.Metrics.Remembered(MemoryComparison.Same);
             OnConfirmed(sent);
         }
         else

@@ -4,7 +4,7 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Replication;
 
 /// <summary>Grain life numbers, reserved in blocks: one round trip per block, not per new grain. Thread-safe.</summary>
-internal sealed class LifeNumbers(Func<ReplicatedStore> store, SiteId site) : IDisposable
+internal sealed class LifeNumbers(StoreConnection connection) : IDisposable
 {
     private const int Block = 64;
 
@@ -18,16 +18,16 @@ internal sealed class LifeNumbers(Func<ReplicatedStore> store, SiteId site) : ID
         await counter.Gate.WaitAsync();
         try
         {
-            var incarnation = store().IncarnationOf(partition);
+            var incarnation = connection.Store.IncarnationOf(partition);
             while (counter.Unused.TryDequeue(out var unused))
                 if (unused.Incarnation == incarnation) return unused;
             if (counter.Next > counter.Last || counter.Incarnation != incarnation)
             {
-                if (await store().ReserveLivesAsync(partition, Block) is not { } block) return null;
+                if (await connection.Store.ReserveLivesAsync(partition, Block) is not { } block) return null;
                 (counter.Incarnation, counter.Next, counter.Last) = (block.Incarnation, block.First, block.Last);
             }
 
-            return new GrainLife(site, counter.Incarnation, (ulong)counter.Next++);
+            return new GrainLife(connection.Site, counter.Incarnation, (ulong)counter.Next++);
         }
         finally
         {

@@ -184,7 +184,7 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
     private static object Show<T>(IGrainContext context, IReplica stored, ClassParameter asked) where T : class
     {
         var facet = (ReplicatedStateFacet<MergedValue>)stored;
-        var (formats, of) = (facet.Runtime.Formats, context.ActivationServices.GetRequiredService<MergedClass>().Of<T>(asked.AddsUp));
+        var (formats, of) = (facet.Shared.Formats, context.ActivationServices.GetRequiredService<MergedClass>().Of<T>(asked.AddsUp));
         var state = new ReplicatedClassState<T>(context, facet, of, formats);
         if (!formats.HasAsked)
             context.ObservableLifecycle.Subscribe(nameof(ClassFormats), GrainLifecycleStage.SetupState, formats.WhenAskedAsync);

@@ -1,11 +1,11 @@
 using ActiveActive;
 using ActiveActive.EventHubs;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Metadata;
 using Orleans.Runtime;
@@ -39,13 +39,9 @@ public static class ReplicatedStateHostingExtensions
         services.AddOptions<ReplicationOptions>().PostConfigure<StoreStandings>((o, standings) => o.Store.Connection.Standings = standings);
         services.AddSingleton<IValidateOptions<ReplicationOptions>, ReplicationOptionsValidator>();
         services.AddSingleton<IConfigurationValidator, ReplicatedGrainsCheck>();
-        services.AddSingleton<ReplicationMetrics>();
-        services.AddSingleton(
-            provider => new ReplicaDirectory(provider.GetRequiredService<IOptions<ReplicationOptions>>().Value.Store.Keys));
-        services.AddSingleton<RememberedStates>();
-        services.AddSingleton<BothSitesWarnings>();
-        services.AddSingleton<StateKinds>().AddSingleton<IStateKinds>(provider => provider.GetRequiredService<StateKinds>());
-        services.AddSingleton<UndeclaredStates>().AddSiteLinkHandler<UndeclaredStatesHandler>(UndeclaredStatesHandler.Name);
+        AddParts(services);
+        services.AddSingleton<IStateKinds>(provider => provider.GetRequiredService<StateKinds>());
+        services.AddSiteLinkHandler<UndeclaredStatesHandler>(UndeclaredStatesHandler.Name);
         services.AddSingleton<IGrainPropertiesProvider, ClassFormatProperty>();
         services.AddSiteLinkHandler<ClassFormatHandler>(ClassFormatHandler.Name);
         builder.AddIncomingGrainCallFilter<RememberedStateFilter>();
@@ -53,13 +49,10 @@ public static class ReplicatedStateHostingExtensions
         services.AddSingleton<ReplicationRuntime>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ReplicationRuntime>());
         services.TryAddSingleton(StateCodec.Of);
-        services.AddSingleton<MergedClass>();
-        services.AddSingleton<ReplicatedStateMapper>();
         services.AddSingleton<IAttributeToFactoryMapper<ReplicatedStateAttribute>>(
             provider => provider.GetRequiredService<ReplicatedStateMapper>());
         services.AddSingleton<IGrainPropertiesProvider, PartitionPlacementProperties>();
         services.AddPlacementDirector<PartitionPlacement, PartitionPlacementDirector>();
-        services.AddSingleton<RelayServiceClient>();
         services.AddSiteLinkHandler<ApplyHandler>(ApplyHandler.Name);
         services.AddSiteLinkHandler<CompareHandler>(CompareHandler.Name);
         services.AddSiteLinkHandler<GrainsHandler>(GrainsHandler.Name);
@@ -81,6 +74,56 @@ public static class ReplicatedStateHostingExtensions
         return builder;
     }
 
+    /// <summary>The classes that do the work, by feature. Each is created when something first needs it.</summary>
+    internal static void AddParts(IServiceCollection services)
+    {
+        services.AddSingleton<StoreConnection>().AddSingleton<PartitionAssignment>().AddSingleton<StopSignal>();
+        services.AddSingleton<ReplicationPeers>().AddSingleton<SiteRegistry>();
+
+        services.AddSingleton(provider => LimitsOf(OptionsOf(provider)));
+        services.AddSingleton(provider => new ReplicaDirectory(OptionsOf(provider).Store.Keys));
+        services.AddSingleton<FacetDependencies>().AddSingleton<ReplicatedStateMapper>().AddSingleton<MergedClass>();
+        services.AddSingleton<RememberedStates>().AddSingleton<MemoryKeeper>().AddSingleton<LifeNumbers>();
+        services.AddSingleton<BothSitesWarnings>().AddSingleton<MergeReporter>();
+
+        services.AddSingleton<StateKinds>().AddSingleton<UndeclaredStates>().AddSingleton<ClassFormats>().AddSingleton<SiteFormatVote>();
+        // Resolved late: the arbiter may be the application's own, and need the site link, whose handlers need the notes.
+        services.AddSingleton(
+            provider => ActivatorUtilities.CreateInstance<NoteKeeper>(provider, new Lazy<IDataNotes?>(provider.GetService<IDataNotes>)));
+
+        services.AddSingleton(provider => CodecOf(OptionsOf(provider), provider.GetRequiredService<ReplicaLimits>()));
+        services.AddSingleton(
+            provider => new SignedEvents(provider.GetRequiredService<EnvelopeCodec>(), provider.GetService<IInstallation>()));
+        services.AddSingleton<RelayAgent>().AddSingleton<RelayServiceClient>().AddSingleton<RemoteAcks>();
+        services.AddSingleton<GrainMerger>().AddSingleton<StandIns>().AddSingleton<SilentGrains>().AddSingleton<ParkedReplay>();
+
+        services.AddSingleton(provider => PaceOf(OptionsOf(provider).AntiEntropy, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<AntiEntropyAgent>().AddSingleton<PartitionRepairFactory>().AddSingleton<BackgroundReads>();
+        services.AddSingleton<DigestKeeper>().AddSingleton<MissingStates>().AddSingleton<DamagedStates>();
+        services.AddSingleton<LocalTombstones>().AddSingleton<RetiredLivesCache>().AddSingleton<CollectionPace>();
+
+        services.AddSingleton<ReplicationMetrics>().AddSingleton<ReplicationLags>().AddSingleton<ShippedTotals>();
+        services.AddSingleton<ReplicationWatch>().AddSingleton<ReportReader>().AddSingleton<ConflictLedger>();
+        services.AddTransient<WatermarkReader>();
+    }
+
+    private static ReplicationOptions OptionsOf(IServiceProvider provider) =>
+        provider.GetRequiredService<IOptions<ReplicationOptions>>().Value;
+
+    private static ReplicaLimits LimitsOf(ReplicationOptions options) => ReplicaLimits.Default with
+    {
+        MaxStateBytes = options.MaxStateBytes,
+        ArchivesOperations = true,
+        MaxClockAhead = options.MaxClockAhead,
+        MaxQueue = options.MaxChangesPerGrain,
+    };
+
+    private static EnvelopeCodec CodecOf(ReplicationOptions options, ReplicaLimits limits) =>
+        new(options.Keys!, limits.Decoding.MaxBytes) { Partitions = options.Store.Keys.Count };
+
+    private static RepairPace PaceOf(AntiEntropyOptions options, TimeProvider time) =>
+        new(options.PartitionsAtOnce, options.GrainsPerSecond, options.BytesPerSecond, time);
+
     private static void AddHubs(ISiloBuilder builder, IReadOnlyCollection<SiteId> peers)
     {
         AddHub(builder, ReplicationStreams.WriterName, (hub, options) =>
@@ -92,10 +135,10 @@ public static class ReplicatedStateHostingExtensions
         foreach (var peer in peers)
         {
             var name = ReplicationStreams.ReaderName(peer);
-            builder.Services.AddKeyedSingleton<ICheckpointStore>(name, (provider, _) => new InboxCheckpoints(
-                provider.GetRequiredService<ReplicationRuntime>(), peer, provider.GetRequiredService<ILogger<InboxCheckpoints>>()));
+            builder.Services.AddKeyedSingleton<ICheckpointStore>(
+                name, (provider, _) => ActivatorUtilities.CreateInstance<InboxCheckpoints>(provider, peer));
             builder.Services.AddKeyedSingleton<IHubFailurePolicy>(
-                name, (provider, _) => new HubFailurePolicy(provider.GetRequiredService<ReplicationRuntime>(), peer));
+                name, (provider, _) => ActivatorUtilities.CreateInstance<HubFailurePolicy>(provider, peer));
             AddHub(builder, name, (hub, options) =>
             {
                 if (options.Peers.TryGetValue(peer, out var reach)) reach(hub);

@@ -141,22 +141,23 @@ internal sealed class ReplicationMetrics : IDisposable
     /// Publishes the status of the partitions this silo ships. For site totals, sum over its silos; for the oldest and the fullest, take
     /// the maximum.
     /// </summary>
-    public void Observe(ReplicationRuntime runtime)
+    public void Observe(
+        ReplicationWatch watch, AntiEntropyAgent antiEntropy, MemoryKeeper keeper, ReplicationOptions options, TimeProvider time)
     {
         ConflictMetrics.Expect();
-        foreach (var origin in runtime.Peers)
+        foreach (var origin in options.Peers.Keys)
         {
             _gaps.Expect(Origin(origin));
             foreach (var cause in Causes) _differences.Expect(Peer(origin), new("cause", cause));
             foreach (var reason in RefusalReasons) _refused.Expect(Origin(origin), new("reason", reason));
         }
 
-        IEnumerable<PartitionCounts> Counts() => runtime.Watch.Counts;
+        IEnumerable<PartitionCounts> Counts() => watch.Counts;
         _meter.CreateObservableGauge(
             "activeactive.replication.outbox.grains", () => Counts().Sum(c => c.Dirty), "{grain}",
             "Grains waiting to be shipped to the local hub.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.outbox.fill", () => Fill(c => c.Dirty, runtime.Options.Store.MaxDirtyGrains), "1",
+            "activeactive.replication.outbox.fill", () => Fill(c => c.Dirty, options.Store.MaxDirtyGrains), "1",
             "Outbox usage of the fullest partition, as a share of its limit.");
         _meter.CreateObservableGauge(
             "activeactive.replication.outbox.age", () => Age(), "ms",
@@ -164,7 +165,7 @@ internal sealed class ReplicationMetrics : IDisposable
         _meter.CreateObservableGauge(
             "activeactive.replication.parked", () => Counts().Sum(c => c.Parked), "{event}", "Events that are parked now.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.parked.fill", () => Fill(c => c.Parked, runtime.Options.Store.MaxParked), "1",
+            "activeactive.replication.parked.fill", () => Fill(c => c.Parked, options.Store.MaxParked), "1",
             "Parked events of the fullest partition, as a share of its limit.");
         _meter.CreateObservableGauge(
             "activeactive.replication.tombstones", () => Counts().Sum(c => c.Tombstones), "{grain}",
@@ -179,25 +180,25 @@ internal sealed class ReplicationMetrics : IDisposable
             "activeactive.replication.unconfirmed", Unconfirmed, "{event}",
             "Events in the local hub that no other site has confirmed, by grain type.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.unconfirmed.age", () => runtime.Watch.UnconfirmedMilliseconds, "ms",
+            "activeactive.replication.unconfirmed.age", () => watch.UnconfirmedMilliseconds, "ms",
             "How long the oldest event in the local hub has waited for another site; 0 if none does.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.loss", () => Counts().Sum(c => c.Dirty) + runtime.Watch.Read().Unconfirmed.Values.Sum(), "{item}",
+            "activeactive.replication.loss", () => Counts().Sum(c => c.Dirty) + watch.Read().Unconfirmed.Values.Sum(), "{item}",
             "What would be lost if the site died now: grains that wait and events that no other site is known to have.");
         _meter.CreateObservableGauge(
             "activeactive.replication.state.pending",
-            () => runtime.Watch.Read().StatePending.Select(p => With(p.Value, "origin", p.Key.Value)), "{partition}",
+            () => watch.Read().StatePending.Select(p => With(p.Value, "origin", p.Key.Value)), "{partition}",
             "Partitions whose state is still to be received from another site.");
         _meter.CreateObservableGauge(
             "activeactive.replication.state.left",
-            () => runtime.Watch.Read().Repairs.Where(r => r.Value.GrainsLeft is not null)
+            () => watch.Read().Repairs.Where(r => r.Value.GrainsLeft is not null)
             .Select(r => With(r.Value.GrainsLeft!.Value, "origin", r.Key.Value)),
             "{grain}", "Grains still to be compared or exchanged where something is known to be missing; an estimate.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.compared.age", () => (long)runtime.AntiEntropy.Age().TotalMilliseconds, "ms",
+            "activeactive.replication.compared.age", () => (long)antiEntropy.Age().TotalMilliseconds, "ms",
             "Longest time since a partition was last compared with another site.");
         _meter.CreateObservableGauge(
-            "activeactive.replication.memory.kept", () => runtime.Keeper.Count, "{state}",
+            "activeactive.replication.memory.kept", () => keeper.Count, "{state}",
             "States whose cached copy is checked against the local store ahead of their calls.");
         _meter.CreateObservableGauge(
             "activeactive.replication.store.durability", Durability, "1",
@@ -209,18 +210,18 @@ internal sealed class ReplicationMetrics : IDisposable
 
         long Overdue() =>
             Math.Max(0, Since(
-                c => c.OldestTombstone) - (long)runtime.Options.TombstoneAge.TotalMilliseconds * (runtime.Options.Peers.Count + 1));
+                c => c.OldestTombstone) - (long)options.TombstoneAge.TotalMilliseconds * (options.Peers.Count + 1));
 
-        long Since(Func<PartitionCounts, long> time)
+        long Since(Func<PartitionCounts, long> timeOf)
         {
-            var oldest = Counts().Select(time).Where(t => t > 0).DefaultIfEmpty().Min();
-            return oldest == 0 ? 0 : Math.Max(0, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds() - oldest);
+            var oldest = Counts().Select(timeOf).Where(t => t > 0).DefaultIfEmpty().Min();
+            return oldest == 0 ? 0 : Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - oldest);
         }
 
         IEnumerable<Measurement<int>> Durability() =>
-            runtime.Watch.Durability is { } durability ? [new Measurement<int>((int)durability)] : [];
+            watch.Durability is { } durability ? [new Measurement<int>((int)durability)] : [];
 
-        IEnumerable<Measurement<long>> Unconfirmed() => runtime.Watch.Read().Unconfirmed.Select(u => With(u.Value, "grain_type", u.Key));
+        IEnumerable<Measurement<long>> Unconfirmed() => watch.Read().Unconfirmed.Select(u => With(u.Value, "grain_type", u.Key));
 
         static Measurement<long> With(long value, string tag, string text) => new(value, new KeyValuePair<string, object?>(tag, text));
     }

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using ActiveActive.SiteLink;
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -11,14 +12,17 @@ namespace ActiveActive.Replication;
 /// call for all partitions. Each <see cref="ReplicationOptions.SweepPeriod"/> it counts what waits in the store. While the link is down
 /// nothing is confirmed, and the count grows.
 /// </summary>
-internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class ReplicationWatch(
+    StoreConnection connection, ReplicationPeers peers, StandIns standIns, SilentGrains silentGrains, RelayAgent relayAgent,
+    AntiEntropyAgent antiEntropy, ReplicationLags lags, ShippedTotals totals, IOptions<ReplicationOptions> options, TimeProvider time,
+    ILogger<ReplicationWatch> logger)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<SiteId, long> _heard = [];
     private readonly UnconfirmedAges _ages = new();
     private readonly Lock _gate = new();
-    private readonly long _started = runtime.Time.GetTimestamp();
+    private readonly long _started = time.GetTimestamp();
     private volatile IReadOnlyList<PartitionCounts> _counts = [];
     private long _counted;
 
@@ -26,29 +30,29 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
     public IReadOnlyList<PartitionCounts> Counts => _counts;
 
     /// <summary>What the store's acknowledged writes survive; null before the first count.</summary>
-    public StoreDurability? Durability => _counts.Count == 0 ? null : runtime.Store.Durability;
+    public StoreDurability? Durability => _counts.Count == 0 ? null : connection.Store.Durability;
 
     /// <summary>How long the oldest shipped event has waited for another site; 0 if none does.</summary>
     public long UnconfirmedMilliseconds
     {
         get
         {
-            lock (_gate) return _ages.Oldest is { } oldest ? (long)runtime.Time.GetElapsedTime(oldest).TotalMilliseconds : 0;
+            lock (_gate) return _ages.Oldest is { } oldest ? (long)time.GetElapsedTime(oldest).TotalMilliseconds : 0;
         }
     }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var timer = SharedTicks.Every(Period, runtime.Time);
+        using var timer = SharedTicks.Every(Period, time);
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
-                if (_counts.Count == 0 || runtime.Time.GetElapsedTime(_counted) >= runtime.Options.SweepPeriod
-                    || runtime.Relay.Owned.Any(r => !r.Unconfirmed.IsComplete))
+                if (_counts.Count == 0 || time.GetElapsedTime(_counted) >= options.Value.SweepPeriod
+                    || relayAgent.Owned.Any(r => !r.Unconfirmed.IsComplete))
                     await CountAsync(cancellationToken);
-                runtime.StandIns.Tidy();
-                await Task.WhenAll(runtime.Peers.Select(peer => ConfirmAsync(peer, cancellationToken)));
+                standIns.Tidy();
+                await Task.WhenAll(peers.All.Select(peer => ConfirmAsync(peer, cancellationToken)));
                 NoteWaiting();
                 await timer.WaitForNextTickAsync(cancellationToken);
             }
@@ -60,7 +64,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
             {
                 // If this loop ended, the figures would silently freeze.
                 LogFailed(logger, error);
-                await Task.Delay(Period, runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Period, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -69,34 +73,34 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
     public SiloFigures Read()
     {
         var unconfirmed = new Dictionary<string, long>(StringComparer.Ordinal);
-        var relays = runtime.Relay.Owned.ToArray();
+        var relays = relayAgent.Owned.ToArray();
         foreach (var relay in relays) relay.Unconfirmed.CountInto(unconfirmed);
         var pending = new Dictionary<SiteId, int>();
-        foreach (var (_, peer) in runtime.AntiEntropy.Pending) pending[peer] = pending.GetValueOrDefault(peer) + 1;
+        foreach (var (_, peer) in antiEntropy.Pending) pending[peer] = pending.GetValueOrDefault(peer) + 1;
         return new SiloFigures
         {
-            Shipped = runtime.Shipped.Read(), Arrived = runtime.Lags.Read(), Gaps = runtime.Lags.Gaps(), StatePending = pending,
-            Repairs = runtime.AntiEntropy.Progress(), Unconfirmed = unconfirmed,
+            Shipped = totals.Read(), Arrived = lags.Read(), Gaps = lags.Gaps(), StatePending = pending,
+            Repairs = antiEntropy.Progress(), Unconfirmed = unconfirmed,
             IsComplete = relays.All(r => r.Unconfirmed.IsComplete),
             ConfirmedAgo = relays.Any(r => r.Unconfirmed.NeedsConfirmation) ? Ago() : null,
             UnconfirmedMilliseconds = UnconfirmedMilliseconds,
             Owned = [.. relays.Select(r => r.Partition)],
-            SilentGrains = runtime.Silent.Read(),
+            SilentGrains = silentGrains.Read(),
         };
     }
 
     private void NoteWaiting()
     {
         // With no other site, nobody is expected to confirm.
-        var waiting = runtime.Relay.Owned.Where(r => runtime.Peers.Any() && r.Unconfirmed.HasAny)
+        var waiting = relayAgent.Owned.Where(r => peers.All.Any() && r.Unconfirmed.HasAny)
             .ToDictionary(r => r.Partition, r => r.Head);
-        lock (_gate) _ages.Look(waiting, runtime.Time.GetTimestamp());
+        lock (_gate) _ages.Look(waiting, time.GetTimestamp());
     }
 
     private long Ago()
     {
         lock (_gate)
-            return (long)runtime.Peers.Select(peer => runtime.Time.GetElapsedTime(_heard.GetValueOrDefault(peer, _started)))
+            return (long)peers.All.Select(peer => time.GetElapsedTime(_heard.GetValueOrDefault(peer, _started)))
                 .DefaultIfEmpty().Min().TotalMilliseconds;
     }
 
@@ -104,14 +108,14 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
     {
         try
         {
-            var relays = runtime.Relay.Owned.ToArray();
-            var counts = await runtime.Store.Counts.ReadAsync(relays.Select(r => r.Partition), cancellationToken);
+            var relays = relayAgent.Owned.ToArray();
+            var counts = await connection.Store.Counts.ReadAsync(relays.Select(r => r.Partition), cancellationToken);
             foreach (var (relay, count) in relays.Zip(counts))
                 if (relay.Head.Incarnation is var counted && (counted.Length == 0 || counted == count.Incarnation))
                     relay.Unconfirmed.Inherit(count.Confirmed);
             // Another silo may have taken a partition for its own, without this one ever losing it.
             foreach (var (relay, count) in relays.Zip(counts)) relay.DropNumbersBelow(count.Confirmed);
-            (_counts, _counted) = (counts, runtime.Time.GetTimestamp());
+            (_counts, _counted) = (counts, time.GetTimestamp());
         }
         catch (StoreException error)
         {
@@ -122,8 +126,8 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
     private async Task ConfirmAsync(SiteId peer, CancellationToken cancellationToken)
     {
         // Numbers are per store incarnation; the partitions of a store share one, except just after it lost data.
-        var asked = runtime.Relay.Owned.Where(r => r.Unconfirmed.NeedsConfirmation)
-            .GroupBy(r => r.Head.Incarnation is { Length: > 0 } incarnation ? incarnation : runtime.Store.IncarnationOf(r.Partition),
+        var asked = relayAgent.Owned.Where(r => r.Unconfirmed.NeedsConfirmation)
+            .GroupBy(r => r.Head.Incarnation is { Length: > 0 } incarnation ? incarnation : connection.Store.IncarnationOf(r.Partition),
                 StringComparer.Ordinal);
         foreach (var group in asked.ToArray()) await ConfirmAsync(peer, group.Key, [.. group], cancellationToken);
     }
@@ -134,7 +138,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
         {
             var answer = new ArrayBufferWriter<byte>(8 * relays.Length);
             var request = ProgressHandler.WriteRequest(incarnation, [.. relays.Select(r => r.Partition)]);
-            await runtime.Link.GetPeer(peer).CallAsync(ProgressHandler.Name, request, answer, 2 * Period, cancellationToken);
+            await peers.Link.GetPeer(peer).CallAsync(ProgressHandler.Name, request, answer, 2 * Period, cancellationToken);
             if (answer.WrittenCount != 8 * relays.Length)
                 throw new FormatException($"a progress reply of {answer.WrittenCount} bytes does not match {relays.Length} partitions.");
             for (var i = 0; i < relays.Length; i++)
@@ -146,7 +150,7 @@ internal sealed partial class ReplicationWatch(ReplicationRuntime runtime, ILogg
                 lock (_gate) _ages.Confirm(relays[i].Partition, number);
             }
 
-            lock (_gate) _heard[peer] = runtime.Time.GetTimestamp();
+            lock (_gate) _heard[peer] = time.GetTimestamp();
         }
         catch (Exception error) when (error is SiteLinkException or FormatException or ActiveActiveException)
         {

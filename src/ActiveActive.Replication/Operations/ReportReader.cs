@@ -1,12 +1,14 @@
 using ActiveActive.Store;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
 /// Site-wide reports, served by any silo. The sources are queried at most once per <see cref="MaxAge"/>, however many callers ask.
 /// </summary>
-internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails silo, IServiceProvider services) : IDisposable
+internal sealed class ReportReader(
+    StoreConnection connection, ReplicationPeers peers, PartitionAssignment assignment, ReplicationWatch watch, RelayServiceClient relays,
+    ILocalSiloDetails silo, IOptions<ReplicationOptions> options, TimeProvider time) : IDisposable
 {
     /// <summary>How long a report is reused.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(900);
@@ -25,9 +27,9 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
         await _turn.WaitAsync();
         try
         {
-            if (_last is not null && runtime.Time.GetElapsedTime(_read) < MaxAge) return _last;
+            if (_last is not null && time.GetElapsedTime(_read) < MaxAge) return _last;
             _last = await AskAsync();
-            _read = runtime.Time.GetTimestamp();
+            _read = time.GetTimestamp();
             return _last;
         }
         finally
@@ -41,34 +43,35 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
     private async Task<ReplicationReport> AskAsync()
     {
         // Before anything is read: the figures are at least as new as the report says.
-        var at = runtime.Time.GetUtcNow();
-        var active = runtime.ActiveSilos;
+        var at = time.GetUtcNow();
+        var active = assignment.ActiveSilos;
         // Read before the silos are asked: whatever leaves the store meanwhile is counted by them. The other order would miss it.
-        var counts = await runtime.Store.Counts.ReadAsync(Enumerable.Range(0, runtime.Keys.Count));
+        var counts = await connection.Store.Counts.ReadAsync(Enumerable.Range(0, connection.Keys.Count));
         var outbox = await OutboxAsync(counts);
         var asked = active.Select(s => AskAsync(s.Key)).ToArray();
         var answers = await Task.WhenAll(asked);
         var silos = answers.OfType<SiloFigures>().ToArray();
-        var everyoneAnswered = ReportComposer.HasHeardAll(answers, runtime.Keys.Count) && !runtime.Store.IsMoving;
-        var now = runtime.Time.GetUtcNow();
-        long Since(Func<PartitionCounts, long> time) =>
-            counts.Select(time).Where(t => t > 0).DefaultIfEmpty(now.ToUnixTimeMilliseconds()).Min();
-        var (durability, options) = (runtime.Store.Durability, runtime.Options.Store);
+        var everyoneAnswered = ReportComposer.HasHeardAll(answers, connection.Keys.Count) && !connection.Store.IsMoving;
+        var now = time.GetUtcNow();
+        long Since(Func<PartitionCounts, long> timeOf) =>
+            counts.Select(timeOf).Where(t => t > 0).DefaultIfEmpty(now.ToUnixTimeMilliseconds()).Min();
+        var durability = connection.Store.Durability;
+        var limits = options.Value.Store;
         return new ReplicationReport
         {
-            Site = runtime.Site, Silo = silo.Name, At = at,
+            Site = peers.OwnSite, Silo = silo.Name, At = at,
             Store = new ReplicationStoreFigures(
-                runtime.Store.Incarnation.Value, runtime.Store.DurabilityName, durability >= StoreDurability.PowerLoss,
+                connection.Store.Incarnation.Value, connection.Store.DurabilityName, durability >= StoreDurability.PowerLoss,
                 counts.Sum(c => c.Grains)),
             Outbox = new OutboxFigures(
                 counts.Sum(c => c.Dirty), Math.Max(0, now.ToUnixTimeMilliseconds() - Since(c => c.OldestDirty)), counts.Max(c => c.Dirty),
-                options.MaxDirtyGrains),
+                limits.MaxDirtyGrains),
             Parked = new ParkedFigures(
-                counts.Sum(c => c.Parked), counts.Max(c => c.Parked), options.MaxParked,
-                [.. counts.Where(c => c.Parked >= options.MaxParked).Select(c => c.Partition)]),
+                counts.Sum(c => c.Parked), counts.Max(c => c.Parked), limits.MaxParked,
+                [.. counts.Where(c => c.Parked >= limits.MaxParked).Select(c => c.Partition)]),
             LostIfDied = ReportComposer.Loss(outbox, silos, everyoneAnswered, durability),
             Shipped = ReportComposer.Shipped(silos),
-            Received = ReportComposer.Received(runtime.Peers, silos),
+            Received = ReportComposer.Received(peers.All, silos),
             Tombstones = new TombstoneFigures(
                 counts.Sum(c => c.Tombstones), Math.Max(0, now.ToUnixTimeMilliseconds() - Since(c => c.OldestTombstone)),
                 counts.Sum(c => c.RetiredIntervals)),
@@ -79,10 +82,10 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
 
     private async Task<SiloFigures?> AskAsync(SiloAddress address)
     {
-        if (address.Equals(runtime.Silo)) return runtime.Watch.Read();
+        if (address.Equals(assignment.Silo)) return watch.Read();
         try
         {
-            return await services.GetRequiredService<RelayServiceClient>().At(address).Read().WaitAsync(Patience, runtime.Time);
+            return await relays.At(address).Read().WaitAsync(Patience, time);
         }
         catch (Exception error) when (error is TimeoutException or OrleansException or ActiveActiveException)
         {
@@ -94,7 +97,7 @@ internal sealed class ReportReader(ReplicationRuntime runtime, ILocalSiloDetails
     private async Task<Dictionary<string, long>> OutboxAsync(IReadOnlyList<PartitionCounts> counts)
     {
         var waiting = counts.Where(c => c.Dirty > 0).ToArray();
-        var samples = await Task.WhenAll(waiting.Select(c => runtime.Store.Outbox.ReadDirtyAsync(c.Partition, SampledGrains)));
+        var samples = await Task.WhenAll(waiting.Select(c => connection.Store.Outbox.ReadDirtyAsync(c.Partition, SampledGrains)));
         var types = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach (var (count, sample) in waiting.Zip(samples))
         {

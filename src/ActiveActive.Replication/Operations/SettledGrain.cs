@@ -12,17 +12,8 @@ namespace ActiveActive.Replication;
 [GrainType("aa.settled"), Reentrant]
 internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledGrain, IWatermarkGrain
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
     /// <summary>Not a constructor parameter: every silo with this library knows the class, even if it does not use it.</summary>
-    private readonly ReplicationRuntime? _runtime = services.GetService<ReplicationRuntime>();
-
-    /// <summary>For each other site; for this one if it has no peer, which then has nobody to wait for.</summary>
-    private readonly Dictionary<SiteId, SettledHistory> _histories = [];
-    private string[] _incarnations = [];
-    private Task<Dictionary<SiteId, DateTimeOffset?>> _asking = Task.FromResult(new Dictionary<SiteId, DateTimeOffset?>());
-
-    private ReplicationRuntime Runtime => _runtime ?? throw new SiteUnavailableException("this site runs without replicated state.");
+    private readonly WatermarkReader? _reader = services.GetService<WatermarkReader>();
 
     public async Task<SettledTime?> GetAsync()
     {
@@ -31,11 +22,25 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
         return each.Any(mark => mark.Time is null) ? null : each.MinBy(mark => mark.Time!.Value.Until).Time;
     }
 
+    public async Task<Watermark[]?> ListAsync() => _reader is null ? null : await _reader.ListAsync();
+}
+
+/// <summary>Finds up to when each other site has this site's writes. One per <see cref="SettledGrain"/>, on its scheduler.</summary>
+internal sealed class WatermarkReader(
+    StoreConnection connection, ReplicationPeers peers, PartitionAssignment assignment, RelayAgent relayAgent, RelayServiceClient relays,
+    TimeProvider time)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    /// <summary>For each other site; for this one if it has no peer, which then has nobody to wait for.</summary>
+    private readonly Dictionary<SiteId, SettledHistory> _histories = [];
+    private string[] _incarnations = [];
+    private Task<Dictionary<SiteId, DateTimeOffset?>> _asking = Task.FromResult(new Dictionary<SiteId, DateTimeOffset?>());
+
     /// <summary>Concurrent callers share one request.</summary>
-    public async Task<Watermark[]?> ListAsync()
+    public async Task<Watermark[]> ListAsync()
     {
-        if (_runtime is null) return null;
-        var asked = _runtime.Time.GetUtcNow();
+        var asked = time.GetUtcNow();
         var answers = await (_asking.IsCompleted ? _asking = AskAsync() : _asking);
         return [.. answers.Select(answer => new Watermark(
             answer.Key, answer.Value is { } until ? new SettledTime(until, until < asked ? asked - until : TimeSpan.Zero) : null))];
@@ -46,7 +51,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
 
     private async Task<Dictionary<SiteId, DateTimeOffset?>> AskAsync()
     {
-        SiteId[] sites = [.. Runtime.MembersAndConnected.DefaultIfEmpty(Runtime.Site)];
+        SiteId[] sites = [.. peers.MembersAndConnected.DefaultIfEmpty(peers.OwnSite)];
         try
         {
             await LookAsync(sites);
@@ -62,16 +67,17 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     private async Task LookAsync(SiteId[] sites)
     {
         // Shipped writes count as waiting until the store is told, which happens only now and then.
-        await Task.WhenAll(Runtime.ActiveSilos.Keys.Select(RecordAsync));
-        var at = Runtime.Time.GetUtcNow();
-        var wasMoving = Runtime.Store.IsMoving;
-        var counts = await Runtime.Store.Counts.ReadAsync(Enumerable.Range(0, Runtime.Keys.Count));
+        await Task.WhenAll(assignment.ActiveSilos.Keys.Select(RecordAsync));
+        var at = time.GetUtcNow();
+        var wasMoving = connection.Store.IsMoving;
+        var counts = await connection.Store.Counts.ReadAsync(Enumerable.Range(0, connection.Keys.Count));
         // Ship numbers begin again with each.
-        string[] incarnations = [.. counts.Select(c => Runtime.Store.IncarnationOf(c.Partition))];
+        string[] incarnations = [.. counts.Select(c => connection.Store.IncarnationOf(c.Partition))];
         if (!_incarnations.SequenceEqual(incarnations)) _histories.Clear();
         _incarnations = incarnations;
         foreach (var site in sites) _histories.TryAdd(site, new());
-        if (wasMoving || Runtime.Store.IsMoving || counts.Any(c => c.Incarnation != incarnations[c.Partition] && c.Incarnation is not ""))
+        if (wasMoving || connection.Store.IsMoving
+            || counts.Any(c => c.Incarnation != incarnations[c.Partition] && c.Incarnation is not ""))
             return;
         long[] shipped = [.. counts.Select(c => c.Confirmed)];
         foreach (var site in sites) _histories[site].Saw(at, counts.Select(c => c.OldestDirty), shipped);
@@ -81,7 +87,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     {
         try
         {
-            return _histories[site].Until(site == Runtime.Site ? [] : [await AppliedAsync(site)]);
+            return _histories[site].Until(site == peers.OwnSite ? [] : [await AppliedAsync(site)]);
         }
         catch (Exception error) when (IsSilence(error))
         {
@@ -92,9 +98,8 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
     /// <summary>If a silo does not answer, the only effect is that shipped writes still count as waiting.</summary>
     private async Task RecordAsync(SiloAddress silo)
     {
-        var recording = silo.Equals(Runtime.Silo) ? Runtime.Relay.RecordAllAsync()
-            : services.GetRequiredService<RelayServiceClient>().At(silo).Record();
-        await recording.WaitAsync(Patience, Runtime.Time)
+        var recording = silo.Equals(assignment.Silo) ? relayAgent.RecordAllAsync() : relays.At(silo).Record();
+        await recording.WaitAsync(Patience, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
@@ -103,7 +108,7 @@ internal sealed class SettledGrain(IServiceProvider services) : Grain, ISettledG
         var applied = new long[_incarnations.Length];
         await Task.WhenAll(Enumerable.Range(0, applied.Length).GroupBy(partition => _incarnations[partition]).Select(async store =>
         {
-            var answer = await Runtime.Link.GetPeer(peer).CallAsync(
+            var answer = await peers.Link.GetPeer(peer).CallAsync(
                 SettledHandler.Name, ProgressHandler.WriteRequest(store.Key, [.. store]), Patience, CancellationToken.None);
             foreach (var (i, partition) in store.Index())
                 applied[partition] = BinaryPrimitives.ReadInt64LittleEndian(answer.Span[(sizeof(long) * i)..]);

@@ -1,26 +1,28 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
 /// <summary>
 /// Replays the events of one partition that an earlier release has parked for their stamps. Each round looks at a bounded number of them.
 /// </summary>
-internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class FarFutureRelease(
+    int partition, StoreConnection connection, ParkedReplay replay, IOptions<ReplicationOptions> options, TimeProvider time, ILogger logger)
 {
     private const int PerRound = 16;
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
-    private readonly FarFutureSchedule _schedule = new(runtime.Options.SweepPeriod, LongestPause);
+    private readonly FarFutureSchedule _schedule = new(options.Value.SweepPeriod, LongestPause);
 
     /// <summary>One round.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task SweepAsync(PartitionCounts counts, CancellationToken cancellationToken)
     {
-        var parked = counts.Parked == 0 ? [] : await runtime.Store.Parking.ListAsync(partition, cancellationToken);
+        var parked = counts.Parked == 0 ? [] : await connection.Store.Parking.ListAsync(partition, cancellationToken);
         foreach (var id in _schedule.Sync(parked).Take(PerRound))
-            if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is { } content)
+            if (await connection.Store.Parking.ReadAsync(partition, id, cancellationToken) is { } content)
                 _schedule.Learn(id, DueOf(ParkedEvent.Decode(content.Span)));
-        foreach (var id in _schedule.Due(runtime.Time.GetUtcNow(), PerRound)) await TryAsync(id, cancellationToken);
+        foreach (var id in _schedule.Due(time.GetUtcNow(), PerRound)) await TryAsync(id, cancellationToken);
     }
 
     private async Task TryAsync(string id, CancellationToken cancellationToken)
@@ -28,17 +30,17 @@ internal sealed partial class FarFutureRelease(int partition, ReplicationRuntime
         try
         {
             // Any other reason for refusal is left to an operator; the partition's next owner may try once more.
-            if ((await runtime.Parked.ReplayAsync(partition, id, cancellationToken)).Fate == ParkedFate.Parked)
-                _schedule.Refused(id, runtime.Time.GetUtcNow());
+            if ((await replay.ReplayAsync(partition, id, cancellationToken)).Fate == ParkedFate.Parked)
+                _schedule.Refused(id, time.GetUtcNow());
         }
         catch (Exception error) when (error is ActiveActiveException or TimeoutException or OrleansException)
         {
-            _schedule.Refused(id, runtime.Time.GetUtcNow());
+            _schedule.Refused(id, time.GetUtcNow());
             LogNotReleased(logger, partition, id, error.Message);
         }
     }
 
-    private DateTimeOffset? DueOf(ParkedEvent? parked) => parked?.Reason == nameof(MergeAnswer.FarFuture) ? runtime.Time.GetUtcNow() : null;
+    private DateTimeOffset? DueOf(ParkedEvent? parked) => parked?.Reason == nameof(MergeAnswer.FarFuture) ? time.GetUtcNow() : null;
 
     [LoggerMessage(1, LogLevel.Warning, "partition {Partition}: parked event {Id} could not be replayed now: {Reason}")]
     private static partial void LogNotReleased(ILogger logger, int partition, string id, string reason);

@@ -8,25 +8,27 @@ namespace ActiveActive.Replication;
 /// Retries parked events on the path that every event takes: signature, origin and partition are checked again, and the grain merges it.
 /// An event is unparked only after it is durable. A crash in between merges it twice, which is harmless.
 /// </summary>
-internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class ParkedReplay(
+    StoreConnection connection, ReplicationPeers peers, GrainMerger merger, EnvelopeCodec codec, ReplicationMetrics metrics,
+    ILogger<ParkedReplay> logger)
 {
     /// <summary>Tries one.</summary>
     /// <exception cref="ActiveActiveException">The store or the grain did not answer; the event is still parked, and may have been
     /// applied.</exception>
     public async Task<ParkedResult> ReplayAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
-        if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
+        if (await connection.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
             return new ParkedResult(partition, id, ParkedFate.NotFound, "");
         var (answer, reason, target) = await TryAsync(partition, ParkedEvent.Decode(content.Span));
         if (answer is not (MergeAnswer.Applied or MergeAnswer.AlreadyApplied))
         {
-            runtime.Metrics.Replayed(reason);
+            metrics.Replayed(reason);
             LogStays(logger, partition, id, target, reason);
             return new ParkedResult(partition, id, ParkedFate.Parked, target.Length == 0 ? reason : $"{target}: {reason}");
         }
 
-        await runtime.Store.Parking.UnparkAsync(partition, id, cancellationToken);
-        runtime.Metrics.Replayed(answer == MergeAnswer.Applied ? "applied" : "duplicate");
+        await connection.Store.Parking.UnparkAsync(partition, id, cancellationToken);
+        metrics.Replayed(answer == MergeAnswer.Applied ? "applied" : "duplicate");
         LogReplayed(logger, partition, id, target, answer.Value);
         return new ParkedResult(partition, id, answer == MergeAnswer.Applied ? ParkedFate.Applied : ParkedFate.AlreadyApplied, target);
     }
@@ -35,11 +37,11 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task<ParkedResult> DropAsync(int partition, string id, CancellationToken cancellationToken = default)
     {
-        if (await runtime.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
+        if (await connection.Store.Parking.ReadAsync(partition, id, cancellationToken) is not { } content)
             return new ParkedResult(partition, id, ParkedFate.NotFound, "");
         var parked = ParkedEvent.Decode(content.Span);
         var target = parked is null ? "" : Target(parked.Grain, parked.State);
-        await runtime.Store.Parking.UnparkAsync(partition, id, cancellationToken);
+        await connection.Store.Parking.UnparkAsync(partition, id, cancellationToken);
         LogDropped(logger, partition, id, target, parked?.Reason ?? "unreadable");
         return new ParkedResult(partition, id, ParkedFate.Dropped, target);
     }
@@ -47,13 +49,13 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     private async Task<(MergeAnswer? Answer, string Reason, string Target)> TryAsync(int partition, ParkedEvent? parked)
     {
         if (parked is null || !SiteId.TryParse(parked.Origin, out var origin)) return (null, "the parked event cannot be read", "");
-        if (!runtime.Peers.Contains(origin))
+        if (!peers.All.Contains(origin))
             return (null, $"its origin '{origin}' is not a site of this installation", Target(parked.Grain, parked.State));
-        var status = runtime.Codec.TryRead(parked.Event, runtime.HubName(origin), out var delta);
+        var status = codec.TryRead(parked.Event, peers.HubName(origin), out var delta);
         if (status != EnvelopeStatus.Read) return (null, status.ToString(), Target(parked.Grain, parked.State));
         var target = Target(delta!.Grain, delta.State);
         if (delta.Origin != origin || delta.Partition != partition) return (null, "misplaced", target);
-        var answer = (await runtime.Merging.MergeAsync(delta.Grain, delta.State, [new EncodedDelta(delta.Schema, delta.Delta)]))[0];
+        var answer = (await merger.MergeAsync(delta.Grain, delta.State, [new EncodedDelta(delta.Schema, delta.Delta)]))[0];
         if (answer is MergeAnswer.Applied or MergeAnswer.AlreadyApplied) await NoteLateAsync(partition, delta);
         return (answer, answer.ToString(), target);
     }
@@ -64,9 +66,9 @@ internal sealed partial class ParkedReplay(ReplicationRuntime runtime, ILogger l
     /// </summary>
     private async Task NoteLateAsync(int partition, ShippedDelta delta)
     {
-        await runtime.Store.Inbox.NoteLateAsync(partition, delta.Origin, delta.Incarnation);
+        await connection.Store.Inbox.NoteLateAsync(partition, delta.Origin, delta.Incarnation);
         if (GrainLife.TryParse(delta.Interval.Life, out var life) && life.Incarnation != delta.Incarnation)
-            await runtime.Store.Inbox.NoteLateAsync(partition, delta.Origin, life.Incarnation);
+            await connection.Store.Inbox.NoteLateAsync(partition, delta.Origin, life.Incarnation);
     }
 
     private static string Target(string grain, string state) => grain.Length == 0 ? "" : $"{grain}/{state}";

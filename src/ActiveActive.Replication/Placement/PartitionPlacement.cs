@@ -15,14 +15,14 @@ internal sealed class PartitionPlacement : PlacementStrategy
 }
 
 /// <inheritdoc cref="PartitionPlacement"/>
-internal sealed class PartitionPlacementDirector(ReplicationRuntime runtime) : IPlacementDirector
+internal sealed class PartitionPlacementDirector(StoreConnection connection, PartitionAssignment assignment) : IPlacementDirector
 {
     public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
     {
         var compatible = context.GetCompatibleSilos(target);
         var grain = target.GrainIdentity;
-        var owner = runtime.Map.OwnerOf(grain.Type == ReplicationApplierGrain.Type
-            ? ReplicationApplierGrain.PartitionOf(grain) : runtime.Keys.PartitionFor(grain.ToString()));
+        var owner = assignment.Map.OwnerOf(grain.Type == ReplicationApplierGrain.Type
+            ? ReplicationApplierGrain.PartitionOf(grain) : connection.Keys.PartitionFor(grain.ToString()));
         if (owner is not null && Array.IndexOf(compatible, owner) >= 0) return Task.FromResult(owner);
         if (compatible.Length == 0) throw new SiteUnavailableException("no silo of this cluster can host the grain.");
         return Task.FromResult(compatible[(int)((uint)target.GrainIdentity.GetUniformHashCode() % (uint)compatible.Length)]);

@@ -10,7 +10,7 @@ namespace ActiveActive.Replication;
 /// events seen up to it, so that none looks missing.
 /// </summary>
 /// <remarks>Used on the applier's scheduler only.</remarks>
-internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
+internal sealed class AppliedProgress(StoreConnection connection, SiteId origin)
 {
     private readonly Dictionary<int, PartitionInbox> _inboxes = [];
     private readonly Dictionary<int, InboxCheckpoint> _applied = [];
@@ -42,14 +42,14 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
             if (inbox.Meet(incarnation, number) && number.After > _asked.GetValueOrDefault((partition, incarnation)))
                 (missing ??= []).Add((incarnation, number.After));
         if (missing is null) return false;
-        await runtime.Store.Inbox.AskForStateAsync(partition, origin);
+        await connection.Store.Inbox.AskForStateAsync(partition, origin);
         foreach (var (incarnation, number) in missing) _asked[(partition, incarnation)] = number;
         return true;
     }
 
     private async ValueTask<PartitionInbox> InboxAsync(int partition)
     {
-        var incarnation = runtime.Store.IncarnationOf(partition);
+        var incarnation = connection.Store.IncarnationOf(partition);
         if (incarnation != _incarnations.GetValueOrDefault(partition))
         {
             // The store may have lost applied events: the partition's whole state is requested, and its events count as unseen.
@@ -62,7 +62,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 
         if (_inboxes.TryGetValue(partition, out var inbox)) return inbox;
         var checkpoint = _applied.TryGetValue(partition, out var known)
-            ? known : (await runtime.Store.Inbox.ReadAsync(partition, origin)).Checkpoint;
+            ? known : (await connection.Store.Inbox.ReadAsync(partition, origin)).Checkpoint;
         return _inboxes[partition] = new PartitionInbox(checkpoint);
     }
 
@@ -99,7 +99,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
             // Refused if this store has a new incarnation; the partitions' full state is requested then.
             await Task.WhenAll(
                 sending.Where(s => _applied.ContainsKey(s.Key)).Select(
-                    s => runtime.Store.Inbox.AdvanceAsync(s.Key, origin, _applied[s.Key], _incarnations[s.Key], s.Value)));
+                    s => connection.Store.Inbox.AdvanceAsync(s.Key, origin, _applied[s.Key], _incarnations[s.Key], s.Value)));
         }
         catch
         {
@@ -107,7 +107,7 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
             throw;
         }
 
-        await runtime.Store.Inbox.AdvanceHubCheckpointAsync(
+        await connection.Store.Inbox.AdvanceHubCheckpointAsync(
             reached.Partition.Partition, origin, reached.Partition.Hub.Value, reached.Offset);
         // While two silos read the partition, a redelivery may have set it back to the same offset, after later events.
         if (_reached == reached && _unrecorded.Count == 0) _reached = null;
@@ -120,7 +120,8 @@ internal sealed class AppliedProgress(ReplicationRuntime runtime, SiteId origin)
 }
 
 /// <summary>Where to resume in a peer's hub: after what <see cref="AppliedProgress"/> has recorded as applied in the local store.</summary>
-internal sealed partial class InboxCheckpoints(ReplicationRuntime runtime, SiteId origin, ILogger logger) : ICheckpointStore
+internal sealed partial class InboxCheckpoints(
+    StoreConnection connection, ReplicationPeers peers, SiteId origin, ILogger<InboxCheckpoints> logger) : ICheckpointStore
 {
     /// <summary>
     /// A checkpoint in another life of the hub is all that shows a loss to a reader that was not running at the time. Whatever followed it
@@ -128,16 +129,16 @@ internal sealed partial class InboxCheckpoints(ReplicationRuntime runtime, SiteI
     /// </summary>
     public async ValueTask<long?> ReadAsync(HubPartition partition, CancellationToken cancellationToken)
     {
-        if (await runtime.Store.Inbox.ReadAnyHubCheckpointAsync(partition.Partition, origin, cancellationToken) is not { } found)
+        if (await connection.Store.Inbox.ReadAnyHubCheckpointAsync(partition.Partition, origin, cancellationToken) is not { } found)
             return null;
         if (found.Hub == partition.Hub.Value) return found.Offset;
         LogOtherHub(logger, origin, partition, found.Hub);
-        await HubFailurePolicy.AskForStateAsync(runtime, origin, partition.Partition, cancellationToken);
+        await HubFailurePolicy.AskForStateAsync(connection, peers, origin, partition.Partition, cancellationToken);
         return null;
     }
 
     public async ValueTask AdvanceAsync(HubPartition partition, long appliedOffset, CancellationToken cancellationToken) =>
-        await runtime.Store.Inbox.AdvanceHubCheckpointAsync(
+        await connection.Store.Inbox.AdvanceHubCheckpointAsync(
             partition.Partition, origin, partition.Hub.Value, appliedOffset, cancellationToken);
 
     [LoggerMessage(LogLevel.Warning,
@@ -149,7 +150,8 @@ internal sealed partial class InboxCheckpoints(ReplicationRuntime runtime, SiteI
 /// Requests the state in place of events that a peer's hub no longer has. Retries events that cannot be applied now; the applier itself
 /// parks those that never can be.
 /// </summary>
-internal sealed class HubFailurePolicy(ReplicationRuntime runtime, SiteId origin) : IHubFailurePolicy
+internal sealed class HubFailurePolicy(
+    StoreConnection connection, ReplicationPeers peers, ReplicationMetrics metrics, ReplicationLags lags, SiteId origin) : IHubFailurePolicy
 {
     public ValueTask<UndeliverableDecision> OnUndeliverableAsync(UndeliverableEvent undeliverable, CancellationToken cancellationToken) =>
         new(UndeliverableDecision.Retry);
@@ -160,16 +162,16 @@ internal sealed class HubFailurePolicy(ReplicationRuntime runtime, SiteId origin
         AskAsync(now.Partition, cancellationToken);
 
     public static async ValueTask AskForStateAsync(
-        ReplicationRuntime runtime, SiteId origin, int hubPartition, CancellationToken cancellationToken)
+        StoreConnection connection, ReplicationPeers peers, SiteId origin, int hubPartition, CancellationToken cancellationToken)
     {
-        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, runtime.HubPartitions(origin), runtime.Keys.Count))
-            await runtime.Store.Inbox.AskForStateAsync(partition, origin, cancellationToken);
+        foreach (var partition in FoldedPartitioner.CarriedBy(hubPartition, peers.HubPartitions(origin), connection.Keys.Count))
+            await connection.Store.Inbox.AskForStateAsync(partition, origin, cancellationToken);
     }
 
     private ValueTask AskAsync(int hubPartition, CancellationToken cancellationToken)
     {
-        runtime.Metrics.Gap(origin);
-        runtime.Lags.Gap(origin);
-        return AskForStateAsync(runtime, origin, hubPartition, cancellationToken);
+        metrics.Gap(origin);
+        lags.Gap(origin);
+        return AskForStateAsync(connection, peers, origin, hubPartition, cancellationToken);
     }
 }

@@ -57,7 +57,7 @@ internal static class ApplyRequest
 /// Immediately merges a write that another site wants confirmed (<see cref="Ack.Remote"/>). Replies with one byte, the
 /// <see cref="MergeAnswer"/>.
 /// </summary>
-internal sealed class ApplyHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class ApplyHandler(GrainMerger merger) : ISiteLinkHandler
 {
     public const string Name = "replication.apply";
 
@@ -66,7 +66,7 @@ internal sealed class ApplyHandler(ReplicationRuntime runtime) : ISiteLinkHandle
         var bytes = request.Payload;
         if (!ApplyRequest.TryRead(ref bytes, out var grain, out var state, out var delta))
             throw new InvalidRequestException("request", "the request is not a valid delta.");
-        var answers = await runtime.Merging.MergeAsync(grain, state, [delta], isWhole: true);
+        var answers = await merger.MergeAsync(grain, state, [delta], isWhole: true);
         response.GetSpan(1)[0] = (byte)answers[0];
         response.Advance(1);
     }

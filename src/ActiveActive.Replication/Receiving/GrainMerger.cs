@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActiveActive.Protocol.Replication;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Metadata;
 
@@ -10,10 +9,10 @@ namespace ActiveActive.Replication;
 /// Delivers other sites' writes to grain states. A grain active in this silo gets them without a message; <see cref="GrainReach"/> handles
 /// all others.
 /// </summary>
-internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider services)
+internal sealed class GrainMerger(
+    StoreConnection connection, PartitionAssignment assignment, ReplicaDirectory directory, StandIns standIns, SilentGrains silentGrains,
+    IGrainFactory grains, GrainPropertiesResolver types)
 {
-    private GrainPropertiesResolver? _types;
-
     /// <summary>Merges deltas of one state of one grain, in order.</summary>
     /// <param name="grain">Type and key.</param>
     /// <param name="state">Name of the state.</param>
@@ -25,107 +24,74 @@ internal sealed class GrainMerger(ReplicationRuntime runtime, IServiceProvider s
     public async Task<MergeAnswer[]> MergeAsync(
         string grain, string state, EncodedDelta[] deltas, string? incarnation = null, bool isWhole = false)
     {
-        if (incarnation is null && !runtime.Silent.Has(grain) && runtime.Directory.Find(grain, state)?.TryMergeAsync(deltas) is { } here)
+        if (incarnation is null && !silentGrains.Has(grain) && directory.Find(grain, state)?.TryMergeAsync(deltas) is { } here)
         {
-            if (await runtime.Silent.IsAnsweredAsync(here)) return await here;
-            runtime.Silent.Add(grain);
+            if (await silentGrains.IsAnsweredAsync(here)) return await here;
+            silentGrains.Add(grain);
         }
 
         if (Reach(grain) is not { } reached) return [.. deltas.Select(_ => MergeAnswer.NoSuchState)];
-        if (isWhole) MissingStates.SendWithCall(runtime.Keys.Grain(grain, state).ToString(), deltas[0]);
+        if (isWhole) MissingStates.SendWithCall(connection.Keys.Grain(grain, state).ToString(), deltas[0]);
         return await reached.Merge(state, deltas, incarnation);
     }
 
     /// <summary>The replicated states of a grain; null when no silo has its type.</summary>
-    public IReplicaExtension? Reach(string grain)
-    {
-        _types ??= services.GetRequiredService<GrainPropertiesResolver>();
-        return GrainId.TryParse(grain, null, out var id) && _types.TryGetGrainProperties(id.Type, out _)
-            ? new GrainReach(runtime, id, grain) : null;
-    }
-}
+    public IReplicaExtension? Reach(string grain) =>
+        GrainId.TryParse(grain, null, out var id) && types.TryGetGrainProperties(id.Type, out _) ? new GrainReach(this, id, grain) : null;
 
-/// <summary>
-/// The replicated states of one grain, wherever it is. An active grain merges by itself, so that its callers see the result at once. An
-/// inactive grain stays inactive and a <see cref="StandIn"/> merges for it, so merges do not depend on whether the application can
-/// activate it (G7). The stand-in also takes over when an active grain does not answer, because its code blocks or its activation hangs.
-/// </summary>
-/// <remarks>Every request here is safe to repeat.</remarks>
-internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string grain) : IReplicaExtension
-{
-    public Task<MergeAnswer[]> Merge(string state, EncodedDelta[] deltas, string? incarnation) =>
-        AskAsync(state, there => there.Merge(state, deltas, incarnation), here => here.MergeAsync(deltas, incarnation));
-
-    public Task<bool> Restore(string state, EncodedDelta replay) =>
-        AskAsync(state, there => there.Restore(state, replay), here => here.RestoreAsync(replay.Schema, replay.Bytes));
-
-    public Task<BuriedGrain?> Bury(string state, string incarnation, long retired) =>
-        AskAsync(state, there => there.Bury(state, incarnation, retired), here => here.BuryAsync(incarnation, retired));
-
-    public Task Forget(string state, string incarnation, long retired) => AskAsync(
-        state,
-        async there =>
-        {
-            await there.Forget(state, incarnation, retired);
-            return true;
-        },
-        async here =>
-        {
-            await here.ForgetAsync(incarnation, retired);
-            return true;
-        });
-
-    private async Task<T> AskAsync<T>(string state, Func<IReplicaExtension, Task<T>> askGrain, Func<IReplica, Task<T>> askState)
+    /// <summary>Asks the grain or its stand-in, as <see cref="GrainReach"/> says.</summary>
+    public async Task<T> AskAsync<T>(
+        GrainId id, string grain, string state, Func<IReplicaExtension, Task<T>> askGrain, Func<IReplica, Task<T>> askState)
     {
         // Its class is in other silos only.
-        if (runtime.StandIns.KindOf(id.Type, state) is not { } kind) return await AskGrainAsync();
+        if (standIns.KindOf(id.Type, state) is not { } kind) return await AskGrainAsync();
         // New activations then land here and wait for the stand-in, so one check for others is enough.
-        var comesHere = kind.IsPlaced && runtime.IsPlacedHere(runtime.Keys.PartitionFor(grain));
-        if (!runtime.Silent.Has(grain) && !(comesHere && runtime.StandIns.Has(grain, state)) && await IsActiveAsync(state))
+        var comesHere = kind.IsPlaced && assignment.IsPlacedHere(connection.Keys.PartitionFor(grain));
+        if (!silentGrains.Has(grain) && !(comesHere && standIns.Has(grain, state)) && await IsActiveAsync(id, grain, state))
         {
             var asked = AskGrainAsync();
-            if (await runtime.Silent.IsAnsweredAsync(asked) && !IsApplicationsFault(asked)) return await asked;
-            runtime.Silent.Add(grain);
+            if (await silentGrains.IsAnsweredAsync(asked) && !IsApplicationsFault(asked)) return await asked;
+            silentGrains.Add(grain);
         }
 
-        var answer = await AskStandInAsync(state, kind, askState);
+        var answer = await AskStandInAsync(id, grain, state, kind, askState);
         // A grain that was activated meanwhile may have read the store before the merge.
-        if (runtime.Directory.Find(grain, state) is { } here) here.Doubt();
-        else if (!comesHere && !runtime.Silent.Has(grain) && await IsActiveAsync(state))
-            await runtime.Silent.IsAnsweredAsync(AskGrainAsync());
+        if (directory.Find(grain, state) is { } here) here.Doubt();
+        else if (!comesHere && !silentGrains.Has(grain) && await IsActiveAsync(id, grain, state))
+            await silentGrains.IsAnsweredAsync(AskGrainAsync());
         return answer;
 
-        Task<T> AskGrainAsync() => askGrain(runtime.Grains.GetGrain(id).AsReference<IReplicaExtension>());
+        Task<T> AskGrainAsync() => askGrain(grains.GetGrain(id).AsReference<IReplicaExtension>());
     }
 
-    private async Task<T> AskStandInAsync<T>(string state, StandIns.Kind kind, Func<IReplica, Task<T>> ask)
+    private async Task<T> AskStandInAsync<T>(GrainId id, string grain, string state, StandIns.Kind kind, Func<IReplica, Task<T>> ask)
     {
         while (true)
         {
-            var standIn = runtime.StandIns.Get(id, grain, state, kind);
+            var standIn = standIns.Get(id, grain, state, kind);
             try
             {
                 if (await standIn.TryAskAsync(ask) is not (true, var answer)) continue;
-                runtime.StandIns.Weigh(grain, state, standIn);
+                standIns.Weigh(grain, state, standIn);
                 return answer;
             }
             catch
             {
-                runtime.StandIns.Drop(grain, state, standIn);
+                standIns.Drop(grain, state, standIn);
                 throw;
             }
         }
     }
 
     /// <summary>Whether the grain is active in this cluster, as far as its directory knows.</summary>
-    private async Task<bool> IsActiveAsync(string state)
+    private async Task<bool> IsActiveAsync(GrainId id, string grain, string state)
     {
-        if (runtime.Directory.Find(grain, state) is { } here) return here.IsActive;
+        if (directory.Find(grain, state) is { } here) return here.IsActive;
         // A grain may have strong state too, and then run in another site.
         RequestContext.Set(HiddenContext.OwnSiteOnly, true);
         try
         {
-            return await runtime.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(runtime.Grains.GetGrain(id)) is not null;
+            return await grains.GetGrain<IManagementGrain>(0).GetActivationAddress(grains.GetGrain(id)) is not null;
         }
         catch (ArgumentException)
         {
@@ -145,10 +111,41 @@ internal sealed class GrainReach(ReplicationRuntime runtime, GrainId id, string 
 }
 
 /// <summary>
+/// The replicated states of one grain, wherever it is. An active grain merges by itself, so that its callers see the result at once. An
+/// inactive grain stays inactive and a <see cref="StandIn"/> merges for it, so merges do not depend on whether the application can
+/// activate it (G7). The stand-in also takes over when an active grain does not answer, because its code blocks or its activation hangs.
+/// </summary>
+/// <remarks>Every request here is safe to repeat.</remarks>
+internal sealed class GrainReach(GrainMerger merger, GrainId id, string grain) : IReplicaExtension
+{
+    public Task<MergeAnswer[]> Merge(string state, EncodedDelta[] deltas, string? incarnation) => merger.AskAsync(
+        id, grain, state, there => there.Merge(state, deltas, incarnation), here => here.MergeAsync(deltas, incarnation));
+
+    public Task<bool> Restore(string state, EncodedDelta replay) => merger.AskAsync(
+        id, grain, state, there => there.Restore(state, replay), here => here.RestoreAsync(replay.Schema, replay.Bytes));
+
+    public Task<BuriedGrain?> Bury(string state, string incarnation, long retired) => merger.AskAsync(
+        id, grain, state, there => there.Bury(state, incarnation, retired), here => here.BuryAsync(incarnation, retired));
+
+    public Task Forget(string state, string incarnation, long retired) => merger.AskAsync(
+        id, grain, state,
+        async there =>
+        {
+            await there.Forget(state, incarnation, retired);
+            return true;
+        },
+        async here =>
+        {
+            await here.ForgetAsync(incarnation, retired);
+            return true;
+        });
+}
+
+/// <summary>
 /// Active grains that did not take a merge: their code blocks, or their activation fails or hangs. They are skipped for 30 s, and merges
 /// reach them through the store. Thread-safe.
 /// </summary>
-internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics metrics, ILogger logger)
+internal sealed partial class SilentGrains(TimeProvider time, ReplicationMetrics metrics, ILogger<SilentGrains> logger)
 {
     /// <summary>More than ever hang at once; any beyond it are waited for every time.</summary>
     private const int Most = 10_000;

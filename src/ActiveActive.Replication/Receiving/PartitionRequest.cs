@@ -26,13 +26,13 @@ internal static class PartitionRequest
 /// <summary>
 /// Lets another site tell this one to request a partition's state again: it has applied what this site shipped before its store lost data.
 /// </summary>
-internal sealed class AskAgainHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class AskAgainHandler(StoreConnection connection) : ISiteLinkHandler
 {
     public const string Name = "replication.ask-again";
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var partition = PartitionRequest.Read(request.Payload);
-        await runtime.Store.Inbox.AskForStateAsync(partition, request.From, cancellationToken);
+        await connection.Store.Inbox.AskForStateAsync(partition, request.From, cancellationToken);
     }
 }

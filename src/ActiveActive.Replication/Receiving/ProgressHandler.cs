@@ -9,7 +9,7 @@ namespace ActiveActive.Replication;
 /// Tells another site up to which of its ship numbers everything is applied or parked here, and so would survive its loss. Request: its
 /// store's incarnation and partitions. Reply: one number per partition, or <see cref="Unknown"/> if the partition's state is still awaited.
 /// </summary>
-internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal class ProgressHandler(StoreConnection connection) : ISiteLinkHandler
 {
     public const string Name = "replication.progress";
 
@@ -33,10 +33,10 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
             throw new InvalidRequestException("request", "invalid progress request.");
         var incarnation = Encoding.UTF8.GetString(bytes.Span.Slice(1, bytes.Span[0]));
         var partitions = bytes[(1 + bytes.Span[0])..].ToArray();
-        if (Array.Exists(partitions, p => p >= runtime.Keys.Count))
+        if (Array.Exists(partitions, p => p >= connection.Keys.Count))
             throw new InvalidRequestException("partition", "there is no such partition.");
         var from = request.From;
-        var inboxes = await Task.WhenAll(partitions.Select(p => runtime.Store.Inbox.ReadAsync(p, from, cancellationToken)));
+        var inboxes = await Task.WhenAll(partitions.Select(p => connection.Store.Inbox.ReadAsync(p, from, cancellationToken)));
         var hidden = await HiddenAsync([.. partitions.Select(p => (int)p)], cancellationToken);
         foreach (var (inbox, partition) in inboxes.Zip(partitions))
         {
@@ -53,13 +53,13 @@ internal class ProgressHandler(ReplicationRuntime runtime) : ISiteLinkHandler
 }
 
 /// <summary>The same for what callers see: a parked event is neither lost nor applied.</summary>
-internal sealed class SettledHandler(ReplicationRuntime runtime) : ProgressHandler(runtime)
+internal sealed class SettledHandler(StoreConnection connection) : ProgressHandler(connection)
 {
     public new const string Name = "replication.settled";
 
-    private readonly ReplicationRuntime _runtime = runtime;
+    private readonly StoreConnection _connection = connection;
 
     protected override async Task<IReadOnlySet<int>> HiddenAsync(int[] partitions, CancellationToken cancellationToken) =>
-        (await _runtime.Store.Counts.ReadAsync(partitions, cancellationToken)).Where(c => c.Parked > 0).Select(c => c.Partition)
+        (await _connection.Store.Counts.ReadAsync(partitions, cancellationToken)).Where(c => c.Parked > 0).Select(c => c.Partition)
             .ToHashSet();
 }

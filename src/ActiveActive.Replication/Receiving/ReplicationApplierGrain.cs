@@ -19,8 +19,9 @@ namespace ActiveActive.Replication;
 [GrainType(TypeName)]
 [RegexImplicitStreamSubscription(ReplicationStreams.Namespaces)]
 internal sealed partial class ReplicationApplierGrain(
-    IGrainContext context, ReplicationRuntime runtime, ILogger<ReplicationApplierGrain> logger)
-    : IGrainBase, IReplicationApplier, IStreamSubscriptionObserver
+    IGrainContext context, StoreConnection connection, ReplicationPeers peers, PartitionAssignment assignment, GrainMerger merger,
+    ReplicaDirectory directory, SignedEvents events, EnvelopeCodec codec, ReplicationMetrics metrics, ReplicationLags lags,
+    TimeProvider time, ILogger<ReplicationApplierGrain> logger) : IGrainBase, IReplicationApplier, IStreamSubscriptionObserver
 {
     private const string TypeName = "aa.replication-applier";
 
@@ -72,7 +73,7 @@ internal sealed partial class ReplicationApplierGrain(
     public async Task OnSubscribed(IStreamSubscriptionHandleFactory handleFactory)
     {
         if (!ReplicationStreams.TryParse(handleFactory.StreamId.GetNamespace(), out var origin)) return;
-        _progress.TryAdd(origin, new AppliedProgress(runtime, origin));
+        _progress.TryAdd(origin, new AppliedProgress(connection, origin));
         await handleFactory.Create<byte[]>().ResumeAsync(new Observer(this, origin));
     }
 
@@ -94,7 +95,7 @@ internal sealed partial class ReplicationApplierGrain(
 
         _parked.Remove(origin);
         // Another silo now has most of the grains, and can merge into them without a message each.
-        if (_elsewhere == Clearly && runtime.Map.OwnerOf(_hubPartition) is { } owner && !owner.Equals(runtime.Silo))
+        if (_elsewhere == Clearly && assignment.Map.OwnerOf(_hubPartition) is { } owner && !owner.Equals(assignment.Silo))
             this.DeactivateOnIdle();
     }
 
@@ -104,14 +105,14 @@ internal sealed partial class ReplicationApplierGrain(
     {
         var progress = _progress[origin];
         var batch = new ApplyBatch();
-        await runtime.Events.PrepareAsync(items.SelectMany(item => EnvelopePack.Unpack(item.Item)), runtime.HubName(origin));
+        await events.PrepareAsync(items.SelectMany(item => EnvelopePack.Unpack(item.Item)), peers.HubName(origin));
         foreach (var item in items)
             foreach (var content in EnvelopePack.Unpack(item.Item)) Read(origin, OffsetOf(item), content, batch);
         foreach (var (partition, section) in batch.Partitions)
         {
             if (!await progress.MeetAsync(partition, section)) continue;
-            runtime.Metrics.Gap(origin);
-            runtime.Lags.Gap(origin);
+            metrics.Gap(origin);
+            lags.Gap(origin);
             LogGap(logger, origin, partition);
         }
 
@@ -127,7 +128,7 @@ internal sealed partial class ReplicationApplierGrain(
         while (_progress.Values.Any(p => p.IsBehind))
         {
             // Together with the other appliers, so that they share the store's flushes.
-            await Task.Delay(ShippingPace.UntilNext(RecordPeriod, runtime.Time.GetUtcNow()), runtime.Time);
+            await Task.Delay(ShippingPace.UntilNext(RecordPeriod, time.GetUtcNow()), time);
             try
             {
                 foreach (var progress in _progress.Values.ToArray()) await progress.RecordAsync();
@@ -141,10 +142,10 @@ internal sealed partial class ReplicationApplierGrain(
 
     private void Read(SiteId origin, long offset, ReadOnlyMemory<byte> content, ApplyBatch batch)
     {
-        var status = runtime.Events.TryRead(content, runtime.HubName(origin), out var delta);
+        var status = events.TryRead(content, peers.HubName(origin), out var delta);
         switch (status)
         {
-            case EnvelopeStatus.Read when delta!.Origin == origin && delta.Partition % runtime.HubPartitions(origin) == _hubPartition:
+            case EnvelopeStatus.Read when delta!.Origin == origin && delta.Partition % peers.HubPartitions(origin) == _hubPartition:
                 batch.Add(delta, content, offset);
                 break;
             case EnvelopeStatus.Read:
@@ -154,15 +155,15 @@ internal sealed partial class ReplicationApplierGrain(
                 // Its partition is unknown; the hub partition's first has the same number.
                 batch.Parked.Add((_hubPartition, new ParkedEvent
                 {
-                    Origin = origin.Value, Reason = nameof(EnvelopeStatus.Malformed), Offset = offset, At = runtime.Time.GetUtcNow(),
+                    Origin = origin.Value, Reason = nameof(EnvelopeStatus.Malformed), Offset = offset, At = time.GetUtcNow(),
                     Event = content.ToArray(),
                 }));
                 break;
             case EnvelopeStatus.UnknownKey:
                 // Most likely a key that has not reached this silo yet: the partition waits, and reports it.
-                runtime.Metrics.Refused(origin, nameof(EnvelopeStatus.UnknownKey));
-                _keyMissingSince ??= runtime.Time.GetTimestamp();
-                if (runtime.Time.GetElapsedTime(_keyMissingSince.Value) < KeyPatience)
+                metrics.Refused(origin, nameof(EnvelopeStatus.UnknownKey));
+                _keyMissingSince ??= time.GetTimestamp();
+                if (time.GetElapsedTime(_keyMissingSince.Value) < KeyPatience)
                     throw new EnvelopeKeyMissingException(origin, _hubPartition, offset);
                 // Events that are missed this way show as a gap, which the comparison of the sites fills.
                 LogRefused(logger, origin, _hubPartition, offset, nameof(EnvelopeStatus.UnknownKey));
@@ -175,24 +176,24 @@ internal sealed partial class ReplicationApplierGrain(
 
     private void Refuse(SiteId origin, long offset, string reason)
     {
-        runtime.Metrics.Refused(origin, reason);
+        metrics.Refused(origin, reason);
         LogRefused(logger, origin, _hubPartition, offset, reason);
     }
 
     private async Task MergeAsync(SiteId origin, (string Grain, string State) target, List<ApplyBatch.Item> items, ApplyBatch batch)
     {
         _elsewhere = Math.Clamp(
-            _elsewhere + (runtime.Directory.Find(target.Grain, target.State) is null ? 1 : -1), -Clearly, Clearly);
-        var answers = await runtime.Merging.MergeAsync(
+            _elsewhere + (directory.Find(target.Grain, target.State) is null ? 1 : -1), -Clearly, Clearly);
+        var answers = await merger.MergeAsync(
             target.Grain, target.State, [.. items.Select(i => new EncodedDelta(i.Delta.Schema, i.Delta.Delta))]);
-        var now = runtime.Time.GetUtcNow();
+        var now = time.GetUtcNow();
         for (var i = 0; i < answers.Length; i++)
         {
             if (answers[i] <= MergeAnswer.AlreadyApplied)
             {
                 var lag = now.ToUnixTimeMilliseconds() - items[i].Delta.Since;
-                runtime.Metrics.Applied(origin, GrainTypes.Of(target.Grain), answers[i] == MergeAnswer.AlreadyApplied, lag);
-                runtime.Lags.Record(
+                metrics.Applied(origin, GrainTypes.Of(target.Grain), answers[i] == MergeAnswer.AlreadyApplied, lag);
+                lags.Record(
                     origin, GrainTypes.Of(target.Grain), answers[i] == MergeAnswer.AlreadyApplied, lag, items[i].Event.Length);
                 continue;
             }
@@ -201,7 +202,7 @@ internal sealed partial class ReplicationApplierGrain(
             {
                 Origin = origin.Value, Reason = answers[i].ToString(), Grain = target.Grain, State = target.State, Offset = items[i].Offset,
                 // Without the installation's id: a restore has another.
-                At = now, Event = runtime.Codec.Write(items[i].Delta, runtime.HubName(origin)),
+                At = now, Event = codec.Write(items[i].Delta, peers.HubName(origin)),
             }));
         }
     }
@@ -211,12 +212,12 @@ internal sealed partial class ReplicationApplierGrain(
         if (!_parked.TryGetValue(origin, out var known)) _parked[origin] = known = [];
         var id = ParkedEvent.IdOf(parked.Event);
         // What was parked under another may be lost.
-        var incarnation = runtime.Store.IncarnationOf(partition);
+        var incarnation = connection.Store.IncarnationOf(partition);
         if (known.Contains((id, incarnation))) return;
-        if (!await runtime.Store.Parking.ParkAsync(partition, id, parked.Encode()))
+        if (!await connection.Store.Parking.ParkAsync(partition, id, parked.Encode()))
             throw new PartitionFullException(partition, parked.Offset);
         known.Add((id, incarnation));
-        runtime.Metrics.Parked(origin, parked.Reason);
+        metrics.Parked(origin, parked.Reason);
         LogParked(logger, origin, partition, parked.Offset, parked.Grain, parked.State, parked.Reason);
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 
 namespace ActiveActive.Replication;
@@ -9,7 +8,8 @@ namespace ActiveActive.Replication;
 /// This silo's <see cref="StandIn"/>s. Frequently used ones stay, so they need not reread their state; the others are dropped after 15 to
 /// 30 s, or earlier if they are many or large. Thread-safe.
 /// </summary>
-internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider services)
+internal sealed class StandIns(
+    ReplicatedStateMapper mapper, GrainClassMap classes, GrainPropertiesResolver types, IServiceProvider services, TimeProvider time)
 {
     /// <summary>Maximum in each of the two generations.</summary>
     private const int Most = 5_000;
@@ -23,10 +23,8 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
     private readonly ConcurrentDictionary<(GrainType Type, string State), Kind> _kinds = new();
     private Dictionary<(string Grain, string State), StandIn> _young = [];
     private Dictionary<(string Grain, string State), StandIn> _old = [];
-    private long _since = runtime.Time.GetTimestamp();
+    private long _since = time.GetTimestamp();
     private int _youngBytes;
-    private ReplicatedStateMapper? _mapper;
-    private GrainClassMap? _classes;
 
     /// <summary>How many there are.</summary>
     public int Count
@@ -45,8 +43,7 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
         foreach (var (parameter, attribute) in ReplicatedParameters.Of(grainClass))
         {
             if (attribute.Name != state) continue;
-            _mapper ??= services.GetRequiredService<ReplicatedStateMapper>();
-            return _kinds.GetOrAdd((type, state), new Kind(_mapper.Make(parameter, attribute, services), IsPlaced(type)));
+            return _kinds.GetOrAdd((type, state), new Kind(mapper.Make(parameter, attribute, services), IsPlaced(type)));
         }
 
         return null;
@@ -106,20 +103,20 @@ internal sealed class StandIns(ReplicationRuntime runtime, IServiceProvider serv
     public void Tidy()
     {
         lock (_gate)
-            if ((Count > 0 || _youngBytes > 0) && runtime.Time.GetElapsedTime(_since) > Generation) Age();
+            if ((Count > 0 || _youngBytes > 0) && time.GetElapsedTime(_since) > Generation) Age();
     }
 
-    private void Age() => (_old, _young, _youngBytes, _since) = (_young, [], 0, runtime.Time.GetTimestamp());
+    private void Age() => (_old, _young, _youngBytes, _since) = (_young, [], 0, time.GetTimestamp());
 
     private bool IsPlaced(GrainType type) =>
-        services.GetRequiredService<GrainPropertiesResolver>().GetGrainProperties(type).Properties
+        types.GetGrainProperties(type).Properties
             .GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy) == nameof(PartitionPlacement);
 
     private Type? ClassOf(GrainType type)
     {
         try
         {
-            return (_classes ??= services.GetRequiredService<GrainClassMap>()).TryGetGrainClass(type, out var found) ? found : null;
+            return classes.TryGetGrainClass(type, out var found) ? found : null;
         }
         catch (Exception error) when (error is ArgumentException or TypeLoadException or InvalidOperationException or FormatException)
         {

@@ -8,7 +8,9 @@ namespace ActiveActive.Replication;
 /// Carries changes that are too large for the hub: the grain's state goes over the site link, as in a repair. The change stays in the
 /// outbox until every other site has merged it. One per silo. Thread-safe.
 /// </summary>
-internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger logger, CancellationToken ended) : IDisposable
+internal sealed partial class DirectShipping(
+    StoreConnection connection, ReplicationPeers peers, DamagedStates damaged, SiteRegistry registry, TimeProvider time, ILogger logger,
+    CancellationToken ended) : IDisposable
 {
     private const int StatesAtOnce = 4;
 
@@ -28,7 +30,7 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
         try
         {
             // Each by itself, so that a site that is down keeps it from no other.
-            var sites = runtime.Members.Intersect(await runtime.Sites.OthersAsync(stopping));
+            var sites = peers.Members.Intersect(await registry.OthersAsync(stopping));
             var refusals = await Task.WhenAll(sites.Select(site => ShipAsync(partition, grain, pending, site, stopping)));
             if (Array.Find(refusals, refusal => refusal is not null) is not { } first) return true;
             LogNotShipped(logger, grain, first);
@@ -39,7 +41,7 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
             if (!stopping.IsCancellationRequested) LogNotShipped(logger, grain, error.Message);
         }
 
-        await Task.Delay(pause, runtime.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return false;
     }
 
@@ -48,7 +50,7 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
     private async Task<string?> ShipAsync(int partition, string grain, PendingShipment pending, SiteId site, CancellationToken stopping)
     {
         // Not for ever: an operator may remove the site.
-        await runtime.Link.GetPeer(site).WaitForConnectionAsync(stopping).WaitAsync(Patience, runtime.Time, stopping);
+        await peers.Link.GetPeer(site).WaitForConnectionAsync(stopping).WaitAsync(Patience, time, stopping);
         await _turns.WaitAsync(stopping);
         try
         {
@@ -63,18 +65,18 @@ internal sealed partial class DirectShipping(ReplicationRuntime runtime, ILogger
     /// <returns>Why the site does not have it; null if it does.</returns>
     private async Task<string?> PushAsync(int partition, string grain, PendingShipment pending, SiteId site, CancellationToken stopping)
     {
-        var incarnation = runtime.Store.IncarnationOf(partition);
-        var record = await runtime.Store.ReadAsync(grain, stopping);
+        var incarnation = connection.Store.IncarnationOf(partition);
+        var record = await connection.Store.ReadAsync(grain, stopping);
         if (!GrainHash.IsSound(grain, record))
         {
-            await runtime.AntiEntropy.Damaged.MendAsync(grain);
+            await damaged.MendAsync(grain);
             throw new InvalidOperationException("the stored state is damaged.");
         }
 
-        if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != runtime.Store.IncarnationOf(partition))
+        if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != connection.Store.IncarnationOf(partition))
             throw new InvalidOperationException("the grain or its store has begun a new life meanwhile.");
         var request = PushHandler.WriteRequest(partition, incarnation, [(grain, record)]);
-        var answer = PushHandler.ReadAnswer(await runtime.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
+        var answer = PushHandler.ReadAnswer(await peers.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
             .Single().Answer;
         return answer <= MergeAnswer.AlreadyApplied ? null : $"site {site} answered {answer}. "
             + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-
 namespace ActiveActive.Replication;
 
 /// <summary>
@@ -7,7 +5,8 @@ namespace ActiveActive.Replication;
 /// stays in the store until the site returns.
 /// </summary>
 internal sealed class LastShipment(
-    ReplicationRuntime runtime, IReadOnlyList<PartitionRelay> relays, IReadOnlyList<ShippingLane> lanes, IServiceProvider services)
+    IReadOnlyList<PartitionRelay> relays, IReadOnlyList<ShippingLane> lanes, StoreConnection connection, ReplicationPeers peers,
+    PartitionAssignment assignment, IClusterMembershipService members, TimeProvider time, UnfinishedWork? unfinished = null)
 {
     private const int Page = 1_000;
 
@@ -19,9 +18,9 @@ internal sealed class LastShipment(
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (!runtime.Peers.Any() || await IsAnotherActiveAsync(cancellationToken)) return;
+        if (!peers.All.Any() || await IsAnotherActiveAsync(cancellationToken)) return;
 
-        using var stalled = new CancellationTokenSource(Patience, runtime.Time);
+        using var stalled = new CancellationTokenSource(Patience, time);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stalled.Token);
         foreach (var relay in relays) relay.DropNumbersBelow(long.MaxValue);
         var shipping = Task.WhenAll(lanes.Select(lane => Task.Run(() => lane.RunAsync(over.Token), CancellationToken.None)));
@@ -32,23 +31,23 @@ internal sealed class LastShipment(
             // A store that fails is asked again, and the lanes log why the hub does.
             await LookAsync(over.Token).WaitAsync(over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_left != before) stalled.CancelAfter(Patience);
-            if (_left != 0) await Task.Delay(LookEvery, runtime.Time, CancellationToken.None);
+            if (_left != 0) await Task.Delay(LookEvery, time, CancellationToken.None);
         }
 
         await over.CancelAsync();
-        await shipping.WaitAsync(Patience, runtime.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        services.GetService<UnfinishedWork>()?.Add("replicated states that were not shipped", _left ?? relays.Sum(relay => relay.Depth));
+        await shipping.WaitAsync(Patience, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        unfinished?.Add("replicated states that were not shipped", _left ?? relays.Sum(relay => relay.Depth));
     }
 
     /// <summary>That one takes the partitions over, or comes here itself after this silo's last write.</summary>
     private async Task<bool> IsAnotherActiveAsync(CancellationToken cancellationToken)
     {
-        var members = services.GetRequiredService<IClusterMembershipService>();
         // Left to itself, a refresh in a silo that has stopped never ends.
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Patience / 5);
         await members.Refresh(default, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return members.CurrentSnapshot.Members.Values.Any(one => one.Status == SiloStatus.Active && !one.SiloAddress.Equals(runtime.Silo));
+        return members.CurrentSnapshot.Members.Values.Any(
+            one => one.Status == SiloStatus.Active && !one.SiloAddress.Equals(assignment.Silo));
     }
 
     private async Task LookAsync(CancellationToken cancellationToken)
@@ -56,9 +55,9 @@ internal sealed class LastShipment(
         var waiting = await Task.WhenAll(relays.Select(async relay =>
         {
             await relay.RecordAsync(cancellationToken);
-            long dirty = (await runtime.Store.Counts.ReadAsync(relay.Partition, cancellationToken)).Dirty;
+            long dirty = (await connection.Store.Counts.ReadAsync(relay.Partition, cancellationToken)).Dirty;
             if (dirty > 0 && relay.Depth == 0)
-                foreach (var (grain, _) in await runtime.Store.Outbox.ReadDirtyAsync(relay.Partition, Page, cancellationToken))
+                foreach (var (grain, _) in await connection.Store.Outbox.ReadDirtyAsync(relay.Partition, Page, cancellationToken))
                     relay.Mark(grain);
             return dirty;
         }));

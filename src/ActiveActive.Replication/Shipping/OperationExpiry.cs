@@ -6,7 +6,7 @@ namespace ActiveActive.Replication;
 /// <summary>Removes one partition's expired operations from the store, whether or not their grains are ever called again.</summary>
 /// <remarks>No index lists the grains that have operations, so a write pays nothing for this. The rings are visited bucket by bucket, and
 /// the time of day says which is next: whoever takes the partition over goes on from there. Not thread-safe.</remarks>
-internal sealed partial class OperationExpiry(int partition, ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class OperationExpiry(int partition, StoreConnection connection, TimeProvider time, ILogger logger)
 {
     /// <summary>Time per bucket, so that each is visited twice a day.</summary>
     private static readonly long Turn = (long)TimeSpan.FromHours(12).TotalMilliseconds / ReplicatedKeys.Buckets;
@@ -20,7 +20,7 @@ internal sealed partial class OperationExpiry(int partition, ReplicationRuntime 
     /// <summary>Starts what is due, in the background. Call it often.</summary>
     public void Run(CancellationToken cancellationToken)
     {
-        var now = runtime.Time.GetUtcNow();
+        var now = time.GetUtcNow();
         var turn = now.ToUnixTimeMilliseconds() / Turn;
         if (!_running.IsCompleted || turn == _done) return;
         var buckets = (int)Math.Clamp(turn - (_done ?? turn), 1, ReplicatedKeys.Buckets);
@@ -38,7 +38,7 @@ internal sealed partial class OperationExpiry(int partition, ReplicationRuntime 
     {
         try
         {
-            var (operations, end) = (runtime.Store.Operations, first + buckets);
+            var (operations, end) = (connection.Store.Operations, first + buckets);
             await operations.ExpireArchiveAsync(partition, before, cancellationToken);
             await operations.ExpireRingsAsync(partition, (first, Math.Min(end, ReplicatedKeys.Buckets)), before, cancellationToken);
             if (end > ReplicatedKeys.Buckets)

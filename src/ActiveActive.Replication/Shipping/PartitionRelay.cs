@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Replication;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -11,21 +12,23 @@ namespace ActiveActive.Replication;
 /// </summary>
 /// <remarks>Exists in every silo, and is idle while another owns the partition. Thread-safe, but only one shipment may be in
 /// flight.</remarks>
-internal sealed partial class PartitionRelay(int partition, ReplicationRuntime runtime, ILogger logger) : IDisposable
+internal sealed partial class PartitionRelay(
+    int partition, Action wakeLane, WakeSignal recordSignal, DirectShipping direct, PartitionSweep sweep, StoreConnection connection,
+    ReplicationPeers peers, DamagedStates damaged, ReplicaDirectory directory, SignedEvents events, ReplicationMetrics metrics,
+    ShippedTotals totals, StopSignal stop, IOptions<ReplicationOptions> options, TimeProvider time, ILogger logger) : IDisposable
 {
     private const int NumberBlock = 1_000;
 
     private readonly Lock _gate = new();
-    private readonly PartitionOutbox _outbox = new(runtime.Options.ShipBatchSize);
+    private readonly PartitionOutbox _outbox = new(options.Value.ShipBatchSize);
     private readonly UnconfirmedShipments _unconfirmed = new();
     private readonly Dictionary<string, (string Life, long Dot)> _unrecorded = new(StringComparer.Ordinal);
     private readonly ReportedWrites _reported = new();
 
-    /// <summary>Grains that are with <see cref="Direct"/>. Their later writes wait, because these may depend on the large one.</summary>
+    /// <summary>Grains that are with <see cref="DirectShipping"/>. Their later writes wait: they may depend on the large one.</summary>
     private readonly HashSet<string> _direct = new(StringComparer.Ordinal);
 
-    private readonly PartitionSweep _sweep = new(partition, runtime, logger);
-    private readonly int _mostUnrecorded = runtime.Options.Store.MaxDirtyGrains / 4;
+    private readonly int _mostUnrecorded = options.Value.Store.MaxDirtyGrains / 4;
     private string _incarnation = "";
     private volatile bool _owned;
 
@@ -33,15 +36,6 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     private volatile bool _hasReserved;
 
     public int Partition => partition;
-
-    /// <summary>Called when there is something to ship.</summary>
-    public required Action Marked { get; init; }
-
-    /// <summary>Called when there is something to tell the store.</summary>
-    public required Action Shipped { get; init; }
-
-    /// <summary>Takes what the hub does not.</summary>
-    public required DirectShipping Direct { get; init; }
 
     /// <summary>The incarnation of the current numbers, and the last number known to be in the hub.</summary>
     public (string Incarnation, long Confirmed) Head
@@ -87,7 +81,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     public void Mark(string grain)
     {
         lock (_gate) _outbox.Mark(grain);
-        Marked();
+        wakeLane();
     }
 
     /// <summary>The silo that hosts the grain reports a write.</summary>
@@ -95,11 +89,11 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         lock (_gate)
         {
-            _reported.OnReported(grain, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            _reported.OnReported(grain, time.GetUtcNow().ToUnixTimeMilliseconds());
             _outbox.Mark(grain);
         }
 
-        Marked();
+        wakeLane();
     }
 
     public void OnMapChanged(bool owned)
@@ -109,7 +103,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         if (gained) _unconfirmed.Begin();
         if (gained) DropNumbersBelow(long.MaxValue);
         _owned = owned;
-        _sweep.OnOwned(owned, Mark);
+        sweep.OnOwned(owned, Mark);
     }
 
     /// <inheritdoc cref="PartitionOutbox.DropNumbersBelow"/>
@@ -118,7 +112,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         lock (_gate) _outbox.DropNumbersBelow(usedElsewhere);
     }
 
-    public Task SweepAsync(CancellationToken cancellationToken) => _sweep.RunAsync(cancellationToken);
+    public Task SweepAsync(CancellationToken cancellationToken) => sweep.RunAsync(cancellationToken);
 
     /// <summary>What to do next.</summary>
     public OutboxStep Next()
@@ -126,7 +120,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         lock (_gate)
         {
             // Numbers are per incarnation: sending under a lost one costs the receiver a state transfer.
-            if (_outbox.Depth > 0 && _incarnation.Length > 0 && _incarnation != runtime.Store.IncarnationOf(partition))
+            if (_outbox.Depth > 0 && _incarnation.Length > 0 && _incarnation != connection.Store.IncarnationOf(partition))
                 _outbox.OnNewIncarnation();
             return _outbox.Next();
         }
@@ -134,8 +128,8 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
 
     public async Task ReserveAsync(CancellationToken cancellationToken)
     {
-        await runtime.Events.PrepareToWriteAsync(cancellationToken);
-        var numbers = await runtime.Store.ReserveShipNumbersAsync(partition, NumberBlock, cancellationToken);
+        await events.PrepareToWriteAsync(cancellationToken);
+        var numbers = await connection.Store.ReserveShipNumbersAsync(partition, NumberBlock, cancellationToken);
         lock (_gate)
         {
             if (numbers is not { } block)
@@ -172,12 +166,12 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         {
             if (IsDirect(grain)) continue;
             lock (_gate) _reported.OnTaken(grain);
-            var replica = runtime.Directory.Find(grain);
+            var replica = directory.Find(grain);
             if (replica?.Pending is { } pending) Add(shipment, grain, replica.Schema, pending, replica, room);
             // Otherwise it was marked again by a write that shipped with the previous one.
             else if (replica is null || !IsInHub(grain))
                 (elsewhere ??= []).Add(
-                    (grain, runtime.Store.ReadRenewedAsync(partition, grain, runtime.Store.ReadPendingAsync, cancellationToken)));
+                    (grain, connection.Store.ReadRenewedAsync(partition, grain, connection.Store.ReadPendingAsync, cancellationToken)));
         }
 
         if (elsewhere is null) return shipment;
@@ -190,7 +184,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             if (record.Delta.IsEmpty) shipment.Idle.Add((grain, record.Life, record.Shipped));
             else Add(shipment, grain, record.Schema,
                 new PendingShipment(record.Life, new PendingDelta(record.Delta, record.From, record.To, SinceOf(grain, record))),
-                runtime.Directory.Find(grain), room);
+                directory.Find(grain), room);
         }
 
         return shipment;
@@ -199,16 +193,16 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     /// <summary>The hub has it.</summary>
     public void OnShipped(PartitionShipment shipment)
     {
-        var now = runtime.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var sent in shipment.Grains)
         {
             sent.Replica?.OnShipped(sent.Pending.Life, sent.Pending.Delta.To);
             _unconfirmed.Add(sent.Number, sent.Type);
-            runtime.Metrics.Shipped(sent.Type, Math.Max(0, now - sent.Pending.Delta.Since));
-            runtime.Shipped.Add(sent.Type, sent.Bytes);
+            metrics.Shipped(sent.Type, Math.Max(0, now - sent.Pending.Delta.Since));
+            totals.Add(sent.Type, sent.Bytes);
         }
 
-        if (shipment.Events.Count > 0) runtime.Metrics.ShippedBytes(shipment.Events.Count, shipment.Bytes);
+        if (shipment.Events.Count > 0) metrics.ShippedBytes(shipment.Events.Count, shipment.Bytes);
         lock (_gate)
         {
             _outbox.OnShipped();
@@ -218,7 +212,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             foreach (var grain in shipment.Later) _outbox.Mark(grain);
         }
 
-        Shipped();
+        recordSignal.Wake();
     }
 
     /// <summary>It may or may not be in the hub, and is requeued.</summary>
@@ -246,7 +240,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             (incarnation, confirmed) = (_incarnation, _outbox.Confirmed);
         }
 
-        var clean = await runtime.Store.Outbox.MarkShippedAsync(partition, incarnation, confirmed, marks, cancellationToken);
+        var clean = await connection.Store.Outbox.MarkShippedAsync(partition, incarnation, confirmed, marks, cancellationToken);
         var left = false;
         lock (_gate)
         {
@@ -260,10 +254,10 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             }
         }
 
-        if (left) Marked();
+        if (left) wakeLane();
     }
 
-    public void Dispose() => _sweep.Dispose();
+    public void Dispose() => sweep.Dispose();
 
     /// <summary>
     /// Whether the pending delta is the state itself and is damaged; it must not spread. The grain stays in the store's outbox, where the
@@ -272,7 +266,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     private bool IsDamaged(string grain, GrainRecord record)
     {
         if (record.State.IsEmpty || GrainHash.IsSound(grain, record)) return false;
-        _ = Task.Run(() => runtime.AntiEntropy.Damaged.MendAsync(grain));
+        _ = Task.Run(() => damaged.MendAsync(grain));
         return true;
     }
 
@@ -285,7 +279,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
     {
         lock (_gate) _direct.Add(grain);
         replica?.OnShipping(pending.Life, pending.Delta.To);
-        var isShipped = await Direct.ShipAsync(partition, grain, pending);
+        var isShipped = await direct.ShipAsync(partition, grain, pending);
         if (isShipped) replica?.OnShipped(pending.Life, pending.Delta.To);
         lock (_gate)
         {
@@ -293,14 +287,14 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
             if (isShipped) _unrecorded[grain] = (pending.Life, pending.Delta.To);
         }
 
-        if (runtime.Stopping.IsCancellationRequested) return;
-        if (isShipped) Shipped();
+        if (stop.Token.IsCancellationRequested) return;
+        if (isShipped) recordSignal.Wake();
         if (isShipped || _owned) Mark(grain);
     }
 
     private long SinceOf(string grain, GrainRecord record)
     {
-        var lastSweep = runtime.Time.GetUtcNow() - runtime.Options.SweepPeriod;
+        var lastSweep = time.GetUtcNow() - options.Value.SweepPeriod;
         lock (_gate) return _reported.SinceOf(grain, record, lastSweep.ToUnixTimeMilliseconds());
     }
 
@@ -329,7 +323,7 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         }
 
         var (grain, state) = (replica?.Grain ?? "", replica?.Name ?? "");
-        if (replica is null && !runtime.Keys.TryParse(key, out grain, out state))
+        if (replica is null && !connection.Keys.TryParse(key, out grain, out state))
         {
             LogForeignKey(logger, partition, key);
             return;
@@ -340,13 +334,13 @@ internal sealed partial class PartitionRelay(int partition, ReplicationRuntime r
         byte[] bytes;
         try
         {
-            bytes = runtime.Events.Write(new ShippedDelta
+            bytes = events.Write(new ShippedDelta
             {
-                Origin = runtime.Site, Incarnation = _incarnation, Partition = partition, Number = number, Grain = grain, State = state,
+                Origin = peers.OwnSite, Incarnation = _incarnation, Partition = partition, Number = number, Grain = grain, State = state,
                 Schema = Math.Max(1, schema),
                 Interval = new ShipInterval(pending.Life, pending.Delta.From, pending.Delta.To), Since = pending.Delta.Since,
                 Delta = pending.Delta.Delta,
-            }, runtime.HubName(runtime.Site));
+            }, peers.HubName(peers.OwnSite));
         }
         catch (ArgumentException error)
         {

@@ -1,5 +1,6 @@
 using ActiveActive.Store;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
@@ -7,14 +8,13 @@ namespace ActiveActive.Replication;
 /// Sweeps one partition for what a dead silo left in the outbox, and for events parked for their stamps. Runs as soon as this silo gets
 /// the partition, then each <see cref="ReplicationOptions.SweepPeriod"/>. Separate from shipping, so that a busy partition cannot delay it.
 /// </summary>
-internal sealed partial class PartitionSweep(int partition, ReplicationRuntime runtime, ILogger logger) : IDisposable
+internal sealed partial class PartitionSweep(
+    int partition, OperationExpiry expiry, FarFutureRelease release, TombstoneCollector collector, StoreConnection connection,
+    IOptions<ReplicationOptions> options, TimeProvider time, ILogger logger) : IDisposable
 {
     private const int MostGrains = 1_000;
 
     private readonly WakeSignal _signal = new();
-    private readonly OperationExpiry _expiry = new(partition, runtime, logger);
-    private readonly FarFutureRelease _release = new(partition, runtime, logger);
-    private readonly TombstoneCollector _collector = new(partition, runtime, logger);
     private volatile Action<string>? _mark;
 
     /// <summary>Sets whether this silo owns the partition, and the callback for grains that have something to ship.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
         {
             try
             {
-                if (_mark is null) _expiry.Leave();
+                if (_mark is null) expiry.Leave();
                 if (_mark is { } mark) await SweepAsync(mark, cancellationToken);
                 else await _signal.WaitAsync(cancellationToken);
             }
@@ -45,7 +45,7 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
             }
 
             if (_mark is not null)
-                await Task.Delay(UntilNext(), runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(UntilNext(), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -56,28 +56,28 @@ internal sealed partial class PartitionSweep(int partition, ReplicationRuntime r
     /// </summary>
     private TimeSpan UntilNext()
     {
-        var period = runtime.Options.SweepPeriod;
+        var period = options.Value.SweepPeriod;
         // A timer that has fired a little early must not sweep again at once.
         var least = TimeSpan.FromMilliseconds(Math.Min(period.TotalMilliseconds / 2, 10));
-        return SharedTicks.UntilNext(period, runtime.Time.GetElapsedTime(0), least);
+        return SharedTicks.UntilNext(period, time.GetElapsedTime(0), least);
     }
 
     private async Task SweepAsync(Action<string> mark, CancellationToken cancellationToken)
     {
         // One query for all partitions nearly always shows that there is nothing to do.
-        var counts = await runtime.Store.Counts.ReadAsync(partition, cancellationToken);
-        var isAtRest = runtime.Store.Stores.RouteOf(partition).Phase == MovePhase.None;
-        if (isAtRest) _expiry.Run(cancellationToken);
+        var counts = await connection.Store.Counts.ReadAsync(partition, cancellationToken);
+        var isAtRest = connection.Store.Stores.RouteOf(partition).Phase == MovePhase.None;
+        if (isAtRest) expiry.Run(cancellationToken);
         if (counts.Dirty > 0)
-            foreach (var (grain, _) in await runtime.Store.Outbox.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
+            foreach (var (grain, _) in await connection.Store.Outbox.ReadDirtyAsync(partition, MostGrains, cancellationToken)) mark(grain);
         if (!isAtRest) return;
-        await _release.SweepAsync(counts, cancellationToken);
-        if (counts.HasUntoldLives || IsAnyTombstoneDue(counts)) await _collector.SweepAsync(cancellationToken);
+        await release.SweepAsync(counts, cancellationToken);
+        if (counts.HasUntoldLives || IsAnyTombstoneDue(counts)) await collector.SweepAsync(cancellationToken);
     }
 
     /// <summary>No site collects a younger one, so there is nothing to look for until then, possibly for days.</summary>
     private bool IsAnyTombstoneDue(PartitionCounts counts) => counts.Tombstones > 0
-        && counts.OldestTombstone <= (runtime.Time.GetUtcNow() - runtime.Options.TombstoneAge).ToUnixTimeMilliseconds();
+        && counts.OldestTombstone <= (time.GetUtcNow() - options.Value.TombstoneAge).ToUnixTimeMilliseconds();
 
     [LoggerMessage(1, LogLevel.Warning, "partition {Partition}: the sweep failed and will be retried soon: {Reason}")]
     private static partial void LogNotSwept(ILogger logger, int partition, string reason);

@@ -19,7 +19,10 @@ internal sealed partial class RelayAgent : IDisposable
 
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
 
-    private readonly ReplicationRuntime _runtime;
+    private readonly SiteId _site;
+    private readonly PartitionAssignment _assignment;
+    private readonly RelayServiceClient _otherSilos;
+    private readonly TimeProvider _time;
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly PartitionRelay[] _relays;
@@ -31,29 +34,24 @@ internal sealed partial class RelayAgent : IDisposable
     private readonly WakeSignal _shipped = new();
     private Task[] _loops = [];
 
-    public RelayAgent(ReplicationRuntime runtime, IServiceProvider services, ILogger logger)
+    public RelayAgent(
+        StoreConnection connection, ReplicationPeers peers, PartitionAssignment assignment, RelayServiceClient otherSilos,
+        IServiceProvider services, TimeProvider time, ILogger<RelayAgent> logger)
     {
-        (_runtime, _services, _logger) = (runtime, services, logger);
-        _direct = new DirectShipping(runtime, logger, _ended.Token);
-        var lanes = _lanes = new ShippingLane[runtime.HubPartitions(runtime.Site)];
-        _relays = [.. Enumerable.Range(0, runtime.Keys.Count).Select(partition => new PartitionRelay(partition, runtime, logger)
-        {
-            Marked = () => lanes[partition % lanes.Length].Wake(), Shipped = _shipped.Wake, Direct = _direct,
-        })];
-        for (var lane = 0; lane < lanes.Length; lane++)
-        {
-            var hubPartition = lane;
-            lanes[lane] = new ShippingLane(
-                lane, [.. FoldedPartitioner.CarriedBy(lane, lanes.Length, _relays.Length).Select(p => _relays[p])], runtime,
-                () => StreamOf(hubPartition),
-                logger);
-        }
+        _site = peers.OwnSite;
+        _assignment = assignment;
+        _otherSilos = otherSilos;
+        _services = services;
+        _time = time;
+        _logger = logger;
+        _direct = Create<DirectShipping>(_logger, _ended.Token);
+        _lanes = new ShippingLane[peers.HubPartitions(_site)];
+        _relays = [.. Enumerable.Range(0, connection.Keys.Count).Select(CreateRelay)];
+        for (var lane = 0; lane < _lanes.Length; lane++) _lanes[lane] = CreateLane(lane);
     }
 
     /// <summary>The partitions this silo ships now.</summary>
-    public IEnumerable<PartitionRelay> Owned => _relays.Where(r => Owns(r.Partition));
-
-    public bool Owns(int partition) => _runtime.Silo.Equals(_runtime.Map.OwnerOf(partition));
+    public IEnumerable<PartitionRelay> Owned => _relays.Where(r => _assignment.Owns(r.Partition));
 
     public void Start() => _loops =
     [
@@ -67,13 +65,13 @@ internal sealed partial class RelayAgent : IDisposable
         await _stopping.CancelAsync();
         await Task.WhenAll(_loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Saves the next silo from shipping it again.
-        await RecordAllAsync().WaitAsync(Farewell, _runtime.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await RecordAllAsync().WaitAsync(Farewell, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Ships what a site's last silo would leave behind. After <see cref="StopAsync"/>, and after its grains have saved.</summary>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
-        if (_loops.Length > 0) await new LastShipment(_runtime, _relays, _lanes, _services).RunAsync(cancellationToken);
+        if (_loops.Length > 0) await Create<LastShipment>(_relays, _lanes).RunAsync(cancellationToken);
         await _ended.CancelAsync();
     }
 
@@ -94,15 +92,15 @@ internal sealed partial class RelayAgent : IDisposable
     /// <summary>A grain of this silo has something to ship.</summary>
     public void Mark(int partition, string grain)
     {
-        var owner = _runtime.Map.OwnerOf(partition);
-        if (owner is null || owner.Equals(_runtime.Silo)) _relays[partition].Mark(grain);
+        var owner = _assignment.Map.OwnerOf(partition);
+        if (owner is null || owner.Equals(_assignment.Silo)) _relays[partition].Mark(grain);
         else _remote.GetOrAdd(owner, static (silo, self) => self.Meet(silo), this).Add(partition, grain);
     }
 
     /// <summary>A silo has a new address at each start, so those that ship nothing are forgotten. Their queued marks still go.</summary>
     private RemoteMarks Meet(SiloAddress silo)
     {
-        foreach (var gone in _remote.Keys.Except(Enumerable.Range(0, _relays.Length).Select(_runtime.Map.OwnerOf)))
+        foreach (var gone in _remote.Keys.Except(Enumerable.Range(0, _relays.Length).Select(_assignment.Map.OwnerOf)))
             _remote.TryRemove(gone!, out _);
         return new RemoteMarks(silo, this);
     }
@@ -117,14 +115,32 @@ internal sealed partial class RelayAgent : IDisposable
 
     public void OnMapChanged()
     {
-        foreach (var relay in _relays) relay.OnMapChanged(Owns(relay.Partition));
+        foreach (var relay in _relays) relay.OnMapChanged(_assignment.Owns(relay.Partition));
+    }
+
+    /// <summary>Creates a part that is no service, because it belongs to this agent. The container supplies its other arguments.</summary>
+    private T Create<T>(params object[] arguments) => ActivatorUtilities.CreateInstance<T>(_services, arguments);
+
+    private PartitionRelay CreateRelay(int partition)
+    {
+        var sweep = Create<PartitionSweep>(
+            partition, Create<OperationExpiry>(partition, _logger), Create<FarFutureRelease>(partition, _logger),
+            Create<TombstoneCollector>(partition, _logger), _logger);
+        Action wakeLane = () => _lanes[partition % _lanes.Length].Wake();
+        return Create<PartitionRelay>(partition, wakeLane, _shipped, _direct, sweep, _logger);
+    }
+
+    private ShippingLane CreateLane(int hubPartition)
+    {
+        PartitionRelay[] carried = [.. FoldedPartitioner.CarriedBy(hubPartition, _lanes.Length, _relays.Length).Select(p => _relays[p])];
+        return Create<ShippingLane>(hubPartition, carried, () => StreamOf(hubPartition), _logger);
     }
 
     private IAsyncStream<byte[]> StreamOf(int hubPartition) =>
         _services.GetRequiredKeyedService<IStreamProvider>(ReplicationStreams.WriterName)
         .GetStream<byte[]>(
             StreamId.Create(
-                ReplicationStreams.NamespaceOf(_runtime.Site), hubPartition.ToString(System.Globalization.CultureInfo.InvariantCulture)));
+                ReplicationStreams.NamespaceOf(_site), hubPartition.ToString(System.Globalization.CultureInfo.InvariantCulture)));
 
     private async Task RecordAsync(CancellationToken cancellationToken)
     {
@@ -133,7 +149,7 @@ internal sealed partial class RelayAgent : IDisposable
             try
             {
                 if (!_relays.Any(relay => relay.HasToRecord)) await _shipped.WaitAsync(cancellationToken);
-                await Task.Delay(RecordPeriod, _runtime.Time, cancellationToken);
+                await Task.Delay(RecordPeriod, _time, cancellationToken);
                 // All at once, so that they share the store's flushes.
                 await Task.WhenAll(_relays.Select(relay => relay.RecordAsync(cancellationToken)));
             }
@@ -144,7 +160,7 @@ internal sealed partial class RelayAgent : IDisposable
             catch (Exception error)
             {
                 LogNotRecorded(_logger, error.Message);
-                await Task.Delay(2 * RecordPeriod, _runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(2 * RecordPeriod, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -188,7 +204,7 @@ internal sealed partial class RelayAgent : IDisposable
 
                 try
                 {
-                    var service = agent._services.GetRequiredService<RelayServiceClient>().At(silo);
+                    var service = agent._otherSilos.At(silo);
                     foreach (var (partition, grains) in batch) await service.Mark(partition, [.. grains]);
                 }
                 catch (Exception error)

@@ -8,18 +8,18 @@ namespace ActiveActive.Replication;
 /// <inheritdoc cref="IRelayService"/>
 [Reentrant]
 internal sealed class RelayService(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ReplicationRuntime runtime)
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, RelayAgent relayAgent, ReplicationWatch watch)
     : GrainService(id, silo, loggers), IRelayService
 {
     public Task Mark(int partition, List<string> grains)
     {
-        foreach (var grain in grains) runtime.Relay.MarkOwn(partition, grain);
+        foreach (var grain in grains) relayAgent.MarkOwn(partition, grain);
         return Task.CompletedTask;
     }
 
-    public Task<SiloFigures> Read() => Task.FromResult(runtime.Watch.Read());
+    public Task<SiloFigures> Read() => Task.FromResult(watch.Read());
 
-    public Task Record() => runtime.Relay.RecordAllAsync();
+    public Task Record() => relayAgent.RecordAllAsync();
 }
 
 /// <summary>Reaches the <see cref="RelayService"/> of a silo.</summary>

@@ -1,21 +1,21 @@
 using System.Buffers;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
+using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Replication;
 
 /// <summary>Pushes a state to the other sites at once, for a write that waits for them.</summary>
-internal static class RemoteAcks
+internal sealed class RemoteAcks(ReplicationPeers peers, IOptions<ReplicationOptions> options, TimeProvider time)
 {
     /// <summary>Waits until all other sites have it, or with <see cref="Ack.AnyRemote"/> one.</summary>
-    /// <param name="runtime">The silo's.</param>
     /// <param name="request">An <see cref="ApplyRequest"/>.</param>
     /// <param name="ack">Whom to wait for.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="RemoteAcknowledgementException">They did not confirm in time.</exception>
-    public static async Task ConfirmAsync(ReplicationRuntime runtime, byte[] request, Ack ack, CancellationToken cancellationToken)
+    public async Task ConfirmAsync(byte[] request, Ack ack, CancellationToken cancellationToken)
     {
-        Task[] asked = [.. runtime.Members.Select(peer => ConfirmAsync(runtime, peer, request, cancellationToken))];
+        Task[] asked = [.. peers.Members.Select(peer => ConfirmAsync(peer, request, cancellationToken))];
         var all = Task.WhenAll(asked);
         if (ack == Ack.AnyRemote)
         {
@@ -27,15 +27,15 @@ internal static class RemoteAcks
         await all;
     }
 
-    private static async Task ConfirmAsync(ReplicationRuntime runtime, SiteId peer, byte[] request, CancellationToken cancellationToken)
+    private async Task ConfirmAsync(SiteId peer, byte[] request, CancellationToken cancellationToken)
     {
         try
         {
-            var (response, timeout) = (new ArrayBufferWriter<byte>(8), runtime.Options.RemoteAckTimeout);
-            var link = runtime.Link.GetPeer(peer);
+            var (response, timeout) = (new ArrayBufferWriter<byte>(8), options.Value.RemoteAckTimeout);
+            var link = peers.Link.GetPeer(peer);
             using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             // A connection being reopened is worth waiting for; the call itself reports any other problem.
-            await link.WaitForConnectionAsync(waiting.Token).WaitAsync(timeout, runtime.Time, cancellationToken)
+            await link.WaitForConnectionAsync(waiting.Token).WaitAsync(timeout, time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             // Or every write would leave a waiter behind for as long as the site is down.
             await waiting.CancelAsync();
@@ -49,7 +49,7 @@ internal static class RemoteAcks
         catch (SiteLinkException error)
         {
             throw new RemoteAcknowledgementException(
-                $"the write is durable in site {runtime.Site}; site {peer} did not confirm it: {error.Message}", error);
+                $"the write is durable in site {peers.OwnSite}; site {peer} did not confirm it: {error.Message}", error);
         }
     }
 }

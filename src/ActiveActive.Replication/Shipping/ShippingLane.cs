@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Replication;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Streams;
 
 namespace ActiveActive.Replication;
@@ -10,14 +11,14 @@ namespace ActiveActive.Replication;
 /// blocks only its own partitions.
 /// </summary>
 internal sealed partial class ShippingLane(
-    int hubPartition, IReadOnlyList<PartitionRelay> relays, ReplicationRuntime runtime, Func<IAsyncStream<byte[]>> stream, ILogger logger)
-    : IDisposable
+    int hubPartition, IReadOnlyList<PartitionRelay> relays, ReplicationMetrics metrics, Func<IAsyncStream<byte[]>> stream, StopSignal stop,
+    IOptions<ReplicationOptions> options, TimeProvider time, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     private readonly WakeSignal _signal = new();
-    private readonly ShippingPace _pace = new(runtime.Options.ShipInterval, runtime.Options.BusyShipInterval);
+    private readonly ShippingPace _pace = new(options.Value.ShipInterval, options.Value.BusyShipInterval);
     private readonly HubRoom _room = new();
     private int _largest;
     private int _writes;
@@ -43,9 +44,9 @@ internal sealed partial class ShippingLane(
                 while (await ShipAsync(underWay, cancellationToken))
                 {
                     underWay.Clear();
-                    var rest = _pace.RestAfter(Interlocked.Exchange(ref _writes, 0), _hasBacklog, runtime.Time.GetUtcNow());
-                    if (rest > TimeSpan.Zero && !runtime.Stopping.IsCancellationRequested)
-                        await Task.Delay(rest, runtime.Time, cancellationToken);
+                    var rest = _pace.RestAfter(Interlocked.Exchange(ref _writes, 0), _hasBacklog, time.GetUtcNow());
+                    if (rest > TimeSpan.Zero && !stop.Token.IsCancellationRequested)
+                        await Task.Delay(rest, time, cancellationToken);
                 }
 
                 pause = TimeSpan.Zero;
@@ -58,11 +59,11 @@ internal sealed partial class ShippingLane(
             catch (Exception error)
             {
                 foreach (var relay in underWay) relay.OnFailed();
-                runtime.Metrics.ShipFailed();
+                metrics.ShipFailed();
                 LogNotShipped(logger, hubPartition, relays.Sum(r => r.Depth), error.Message);
                 if (error.GetBaseException() is InvalidRequestException) LearnRoom();
                 pause = pause == TimeSpan.Zero ? FirstPause : pause * 2 < LongestPause ? pause * 2 : LongestPause;
-                await Task.Delay(pause, runtime.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 Wake();
             }
         }
@@ -75,14 +76,14 @@ internal sealed partial class ShippingLane(
     {
         // Yields to runnable work, such as the other grains of the commit that woke this lane, so their deltas join the batch.
         await Task.Yield();
-        _room.Pass(runtime.Time.GetUtcNow());
+        _room.Pass(time.GetUtcNow());
         var shipments = new List<PartitionShipment>();
         List<Task>? reserving = null;
         var bytes = 0;
         _hasBacklog = false;
         foreach (var relay in relays)
         {
-            if (bytes >= runtime.Options.ShipBatchBytes) break;
+            if (bytes >= options.Value.ShipBatchBytes) break;
             var step = relay.Next();
             if (step.Kind == OutboxStepKind.None) continue;
             underWay.Add(relay);
@@ -93,11 +94,11 @@ internal sealed partial class ShippingLane(
                 continue;
             }
 
-            var shipment = await relay.TakeAsync(step.Grains, runtime.Options.ShipBatchBytes - bytes, _room, cancellationToken);
+            var shipment = await relay.TakeAsync(step.Grains, options.Value.ShipBatchBytes - bytes, _room, cancellationToken);
             bytes += shipment.Bytes;
             shipments.Add(shipment);
-            _hasBacklog |= step.Grains.Count == runtime.Options.ShipBatchSize || shipment.Later.Count > 0
-                || bytes >= runtime.Options.ShipBatchBytes;
+            _hasBacklog |= step.Grains.Count == options.Value.ShipBatchSize || shipment.Later.Count > 0
+                || bytes >= options.Value.ShipBatchBytes;
         }
 
         try
@@ -126,7 +127,7 @@ internal sealed partial class ShippingLane(
 
     private void LearnRoom()
     {
-        _room.OnRefused(_largest, runtime.Time.GetUtcNow());
+        _room.OnRefused(_largest, time.GetUtcNow());
         LogTooLarge(logger, hubPartition, _largest);
     }
 

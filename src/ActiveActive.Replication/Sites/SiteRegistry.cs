@@ -8,20 +8,21 @@ namespace ActiveActive.Replication;
 /// The sites that take part in replication, according to this site's store. A configured site is registered when first seen; after that
 /// only an operator removes or re-registers it.
 /// </summary>
-internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger logger)
+internal sealed partial class SiteRegistry(
+    StoreConnection connection, ReplicationPeers peers, ILocalSiloDetails silo, TimeProvider time, ILogger<SiteRegistry> logger)
 {
     private const string Configured = "found in the configuration";
     private const string Followed = "removed at the arbiter";
 
     /// <summary>Registers the configured sites that the store does not know.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
-    public async Task RegisterConfiguredAsync(string silo, CancellationToken cancellationToken)
+    public async Task RegisterConfiguredAsync(CancellationToken cancellationToken)
     {
         // This one last: a backup would take a list of only it for that of a site without peers.
-        foreach (var site in runtime.Peers.Append(runtime.Site))
+        foreach (var site in peers.All.Append(peers.OwnSite))
         {
-            var kept = await runtime.Store.RegisterSiteAsync(
-                new RegisteredSite(site, true, runtime.Time.GetUtcNow(), silo, Configured), isNew: true, cancellationToken);
+            var kept = await connection.Store.RegisterSiteAsync(
+                new RegisteredSite(site, true, time.GetUtcNow(), $"{silo.SiloAddress}", Configured), isNew: true, cancellationToken);
             if (!kept.IsRegistered) LogRemoved(logger, site, kept.At, kept.By, kept.Reason);
         }
     }
@@ -30,27 +31,27 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     public async Task FollowAsync(IReadOnlySet<SiteId> removed, CancellationToken cancellationToken)
     {
         var known = (await ListAsync(cancellationToken)).ToDictionary(site => site.Site);
-        foreach (var peer in runtime.Peers)
+        foreach (var peer in peers.All)
         {
             var (reason, isIn) = (known.GetValueOrDefault(peer)?.Reason, !removed.Contains(peer));
             if (isIn ? reason == Followed : reason is null or Configured)
                 await RecordAsync(
-                    new RegisteredSite(peer, isIn, runtime.Time.GetUtcNow(), $"{runtime.Silo}", isIn ? Configured : Followed));
+                    new RegisteredSite(peer, isIn, time.GetUtcNow(), $"{silo.SiloAddress}", isIn ? Configured : Followed));
         }
     }
 
     /// <summary>Every site the store knows, in the order of their ids.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public Task<IReadOnlyList<RegisteredSite>> ListAsync(CancellationToken cancellationToken = default) =>
-        runtime.Store.ReadSitesAsync(cancellationToken);
+        connection.Store.ReadSitesAsync(cancellationToken);
 
     /// <summary>The other registered sites. A store that has lost its record of a configured one has not removed it (G3).</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
     public async Task<IReadOnlyList<SiteId>> OthersAsync(CancellationToken cancellationToken = default)
     {
         var known = await ListAsync(cancellationToken);
-        var forgotten = runtime.Peers.Except(known.Select(s => s.Site));
-        return [.. known.Where(s => s.IsRegistered && s.Site != runtime.Site).Select(s => s.Site).Concat(forgotten).Order()];
+        var forgotten = peers.All.Except(known.Select(s => s.Site));
+        return [.. known.Where(s => s.IsRegistered && s.Site != peers.OwnSite).Select(s => s.Site).Concat(forgotten).Order()];
     }
 
     /// <summary>Removes a site, at the arbiter too: from now on, tombstones are collected without its confirmation.</summary>
@@ -58,12 +59,12 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RemoveAsync(SiteId site, string by, string reason)
     {
-        if (site == runtime.Site) throw new ConflictException(
+        if (site == peers.OwnSite) throw new ConflictException(
             $"site {site} cannot remove itself: remove it from the other sites, and stop it.");
         if (!(await ListAsync()).Any(s => s.Site == site && (s.IsRegistered || s.Reason == Followed)))
-            throw new ConflictException($"site {site} is not registered at site {runtime.Site}.");
-        if (runtime.SiteList is { } list) await list.RemoveAsync(site, by, reason);
-        return await RecordAsync(new RegisteredSite(site, false, runtime.Time.GetUtcNow(), by, reason));
+            throw new ConflictException($"site {site} is not registered at site {peers.OwnSite}.");
+        if (peers.SiteList is { } list) await list.RemoveAsync(site, by, reason);
+        return await RecordAsync(new RegisteredSite(site, false, time.GetUtcNow(), by, reason));
     }
 
     /// <summary>
@@ -75,22 +76,22 @@ internal sealed partial class SiteRegistry(ReplicationRuntime runtime, ILogger l
     public async Task<RegisteredSite> RegisterAsync(SiteId site, string by, string reason)
     {
         // No tombstone could be collected any more.
-        if (site != runtime.Site && !runtime.Peers.Contains(site))
+        if (site != peers.OwnSite && !peers.All.Contains(site))
             throw new ConflictException(
-                $"site {runtime.Site} knows no site {site}: give its silos SiteLink:Peers:{site} and Replication:Hubs:{site} first.");
-        if (runtime.SiteList is { } list) await list.ReadmitAsync(site);
-        var kept = await RecordAsync(new RegisteredSite(site, true, runtime.Time.GetUtcNow(), by, reason));
-        var asked = site == runtime.Site ? runtime.Peers : runtime.Peers.Where(peer => peer == site);
+                $"site {peers.OwnSite} knows no site {site}: give its silos SiteLink:Peers:{site} and Replication:Hubs:{site} first.");
+        if (peers.SiteList is { } list) await list.ReadmitAsync(site);
+        var kept = await RecordAsync(new RegisteredSite(site, true, time.GetUtcNow(), by, reason));
+        var asked = site == peers.OwnSite ? peers.All : peers.All.Where(peer => peer == site);
         await Task.WhenAll(
             asked.SelectMany(
-                peer => Enumerable.Range(0, runtime.Keys.Count).Select(
-                    partition => runtime.Store.Inbox.AskForStateAsync(partition, peer))));
+                peer => Enumerable.Range(0, connection.Keys.Count).Select(
+                    partition => connection.Store.Inbox.AskForStateAsync(partition, peer))));
         return kept;
     }
 
     private async Task<RegisteredSite> RecordAsync(RegisteredSite site)
     {
-        var kept = await runtime.Store.RegisterSiteAsync(site, isNew: false);
+        var kept = await connection.Store.RegisterSiteAsync(site, isNew: false);
         LogRecorded(logger, site.Site, site.IsRegistered ? "registered" : "removed", site.By, site.Reason);
         return kept;
     }

@@ -23,22 +23,23 @@ public sealed record BuriedGrain([property: Id(0)] BurialOutcome Outcome, [prope
 }
 
 /// <summary>Buries another site's tombstones here, and returns what they remember.</summary>
-internal sealed class BuryHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class BuryHandler(StoreConnection connection, ReplicationPeers peers, LocalTombstones tombstones, SiteRegistry registry)
+    : ISiteLinkHandler
 {
     public const string Name = "replication.bury";
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var asked = TombstoneMessage.Decode(request.Payload);
-        var incarnation = runtime.Store.IncarnationOf(asked.Partition);
+        var incarnation = connection.Store.IncarnationOf(asked.Partition);
         // A removed site may hold data that is long gone here, and it would be trusted.
-        var others = await runtime.Sites.OthersAsync(cancellationToken);
+        var others = await registry.OthersAsync(cancellationToken);
         if (!others.Contains(request.From))
             throw new ConflictException(
-                $"site {request.From} is not registered at site {runtime.Site}: register it again, and everything is compared.");
-        if (!await runtime.Tombstones.IsWholeAsync(asked.Partition, others, cancellationToken))
-            throw new SiteUnavailableException($"site {runtime.Site} is itself waiting for the state of partition {asked.Partition}.");
-        var burials = await runtime.Tombstones.BuryAsync(asked.Partition, incarnation, asked.Grains);
+                $"site {request.From} is not registered at site {peers.OwnSite}: register it again, and everything is compared.");
+        if (!await tombstones.IsWholeAsync(asked.Partition, others, cancellationToken))
+            throw new SiteUnavailableException($"site {peers.OwnSite} is itself waiting for the state of partition {asked.Partition}.");
+        var burials = await tombstones.BuryAsync(asked.Partition, incarnation, asked.Grains);
         TombstoneMessage.Answer(response, [.. burials.Select(BuriedGrain.Of)]);
     }
 }

@@ -1,13 +1,15 @@
+using Microsoft.Extensions.Options;
+
 namespace ActiveActive.Replication;
 
 /// <summary>
 /// What one silo's tombstone collectors share, so that they keep up with removal and still leave the store to callers. Thread-safe.
 /// </summary>
-internal sealed class CollectionPace(AntiEntropyOptions options, TimeProvider time) : IDisposable
+internal sealed class CollectionPace(IOptions<ReplicationOptions> options, TimeProvider time) : IDisposable
 {
     private const int PartitionsAtOnce = 8;
 
-    private readonly RepairPace _pace = new(PartitionsAtOnce, options.TombstonesPerSecond, long.MaxValue, time);
+    private readonly RepairPace _pace = new(PartitionsAtOnce, options.Value.AntiEntropy.TombstonesPerSecond, long.MaxValue, time);
     private readonly Task[] _running = [.. Enumerable.Repeat(Task.CompletedTask, ReplicatedKeys.MostPartitions)];
 
     /// <summary>Completes when all collectors have ended.</summary>

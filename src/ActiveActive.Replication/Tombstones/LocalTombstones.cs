@@ -7,7 +7,9 @@ using ActiveActive.Store;
 namespace ActiveActive.Replication;
 
 /// <summary>This site's part in collecting tombstones, for the owner of a partition in this or another site. Thread-safe.</summary>
-internal sealed class LocalTombstones(ReplicationRuntime runtime)
+internal sealed class LocalTombstones(
+    StoreConnection connection, ReplicationPeers peers, RepairPace pace, GrainMerger merger, RetiredLivesCache retiredLives,
+    ClassFormats formats)
 {
     private const int PageSize = 64;
     private static readonly TimeSpan LearnTimeout = TimeSpan.FromSeconds(20);
@@ -17,7 +19,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     public async Task<bool> IsWholeAsync(int partition, IReadOnlyList<SiteId> others, CancellationToken cancellationToken)
     {
         foreach (var other in others)
-            if ((await runtime.Store.Inbox.ReadAsync(partition, other, cancellationToken)).NeedsState) return false;
+            if ((await connection.Store.Inbox.ReadAsync(partition, other, cancellationToken)).NeedsState) return false;
         return true;
     }
 
@@ -29,9 +31,9 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     /// <exception cref="Exception">The other site or the local store did not answer; retry.</exception>
     public async Task LearnAsync(int partition, SiteId peer, CancellationToken cancellationToken)
     {
-        var (incarnation, link) = (runtime.Store.IncarnationOf(partition), runtime.Link.GetPeer(peer));
-        var intervals = LifePages.IntervalsIn(runtime.PageBytes);
-        foreach (var page in LifePages.Of((await runtime.Retired.ReadAsync(partition)).Lives, intervals))
+        var (incarnation, link) = (connection.Store.IncarnationOf(partition), peers.Link.GetPeer(peer));
+        var intervals = LifePages.IntervalsIn(peers.PageBytes);
+        foreach (var page in LifePages.Of((await retiredLives.ReadAsync(partition)).Lives, intervals))
             await link.CallAsync(
                 RetireHandler.Name, new TombstoneMessage(partition, [], page.Encode()).Encode(), LearnTimeout, cancellationToken);
         await RetireAsync(
@@ -46,7 +48,7 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     /// <exception cref="StoreException">The store did not answer; retry.</exception>
     public async Task<IReadOnlyList<Burial>> BuryAsync(int partition, string incarnation, IReadOnlyList<string> grains)
     {
-        var retired = (await runtime.Retired.GetAsync(partition)).Version;
+        var retired = (await retiredLives.GetAsync(partition)).Version;
         return await Task.WhenAll(grains.Select(key => BuryAsync(partition, key, incarnation, retired)));
     }
 
@@ -63,8 +65,8 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     {
         while (true)
         {
-            var known = await runtime.Retired.GetStoredAsync(partition);
-            if (runtime.Store.IncarnationOf(partition) != incarnation) return false;
+            var known = await retiredLives.GetStoredAsync(partition);
+            if (connection.Store.IncarnationOf(partition) != incarnation) return false;
             if (known.Retired.Lives.Covers(lives))
             {
                 if (grains is not null) await ForgetAsync(partition, incarnation, known.Retired, grains);
@@ -73,15 +75,16 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
 
             try
             {
-                if (runtime.Formats.Format == ClassFormat.Two)
-                    await runtime.Store.Tombstones.AddLivesAsync(partition, incarnation, known, lives, grains is null, cancellationToken);
+                if (formats.Format == ClassFormat.Two)
+                    await connection.Store.Tombstones.AddLivesAsync(
+                        partition, incarnation, known, lives, grains is null, cancellationToken);
                 else
-                    await runtime.Store.Tombstones.RetireAsync(
+                    await connection.Store.Tombstones.RetireAsync(
                         partition, incarnation, known.Retired, known.Retired.Lives.Union(lives), grains is null, cancellationToken);
             }
             finally
             {
-                runtime.Retired.Forget(partition);
+                retiredLives.Forget(partition);
             }
         }
     }
@@ -92,24 +95,24 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
     /// <exception cref="Exception">A grain was unreachable or its store did not answer; retry.</exception>
     public async Task TellAsync(int partition, string incarnation, CancellationToken cancellationToken)
     {
-        var untold = await runtime.Store.Tombstones.ReadUntoldAsync(partition, cancellationToken);
+        var untold = await connection.Store.Tombstones.ReadUntoldAsync(partition, cancellationToken);
         if (untold.Length == 0) return;
-        var retired = await runtime.Retired.ReadAsync(partition);
-        if (runtime.Store.IncarnationOf(partition) != incarnation) return;
-        for (IReadOnlyList<string> page = await runtime.Store.ListGrainsAsync(partition, "", PageSize, cancellationToken); page.Count > 0;
-             page = await runtime.Store.ListGrainsAsync(partition, page[^1], PageSize, cancellationToken))
+        var retired = await retiredLives.ReadAsync(partition);
+        if (connection.Store.IncarnationOf(partition) != incarnation) return;
+        for (var page = await connection.Store.ListGrainsAsync(partition, "", PageSize, cancellationToken); page.Count > 0;
+             page = await connection.Store.ListGrainsAsync(partition, page[^1], PageSize, cancellationToken))
         {
-            foreach (var portion in await runtime.Store.Digests.PortionAsync(page, cancellationToken))
+            foreach (var portion in await connection.Store.Digests.PortionAsync(page, cancellationToken))
             {
                 var remembered = await Task.WhenAll(
-                    portion.Select(async key => Remembers(await runtime.Store.ReadStateAsync(key, cancellationToken), retired.Lives)));
+                    portion.Select(async key => Remembers(await connection.Store.ReadStateAsync(key, cancellationToken), retired.Lives)));
                 await ForgetAsync(partition, incarnation, retired, [.. portion.Where((_, i) => remembered[i])]);
             }
 
-            await runtime.AntiEntropy.Pace.SpendReadsAsync(page.Count, cancellationToken);
+            await pace.SpendReadsAsync(page.Count, cancellationToken);
         }
 
-        await runtime.Store.Tombstones.NoteToldAsync(partition, incarnation, untold, cancellationToken);
+        await connection.Store.Tombstones.NoteToldAsync(partition, incarnation, untold, cancellationToken);
     }
 
     private static async Task<LifeSet> FetchAsync(ISiteLinkPeer link, int partition, int intervals, CancellationToken cancellationToken)
@@ -155,22 +158,22 @@ internal sealed class LocalTombstones(ReplicationRuntime runtime)
             key => Find(partition, key) is var (grain, state) ? grain.Forget(state, incarnation, retired.Version) : Task.CompletedTask));
 
     private (IReplicaExtension Grain, string State)? Find(int partition, string key) =>
-        runtime.Keys.TryParse(key, out var grain, out var state) && runtime.Keys.PartitionFor(grain) == partition
-        && runtime.Merging.Reach(grain) is { } replica ? (replica, state) : null;
+        connection.Keys.TryParse(key, out var grain, out var state) && connection.Keys.PartitionFor(grain) == partition
+        && merger.Reach(grain) is { } replica ? (replica, state) : null;
 }
 
 /// <summary>Retires lives here that every site has buried, and makes the grains forget them.</summary>
-internal sealed class RetireHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class RetireHandler(StoreConnection connection, ReplicationPeers peers, LocalTombstones tombstones) : ISiteLinkHandler
 {
     public const string Name = "replication.retire";
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var asked = TombstoneMessage.Decode(request.Payload);
-        if (!await runtime.Tombstones.RetireAsync(
-            asked.Partition, runtime.Store.IncarnationOf(asked.Partition), Read(asked.Lives), asked.Grains.Count > 0 ? asked.Grains : null,
-            cancellationToken))
-            throw new SiteUnavailableException($"the store of site {runtime.Site} has just started a new incarnation.");
+        if (!await tombstones.RetireAsync(
+            asked.Partition, connection.Store.IncarnationOf(asked.Partition), Read(asked.Lives),
+            asked.Grains.Count > 0 ? asked.Grains : null, cancellationToken))
+            throw new SiteUnavailableException($"the store of site {peers.OwnSite} has just started a new incarnation.");
     }
 
     private static LifeSet Read(byte[] lives)

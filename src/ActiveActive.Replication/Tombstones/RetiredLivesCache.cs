@@ -6,7 +6,7 @@ namespace ActiveActive.Replication;
 /// Caches each partition's retired lives, so that activations need not read them. May be stale: the store rejects anything that depends on
 /// lives retired since, and what was added is then read, once for all who wait. Thread-safe.
 /// </summary>
-internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
+internal sealed class RetiredLivesCache(StoreConnection connection)
 {
     private readonly Entry[] _entries = [.. Enumerable.Range(0, ReplicatedKeys.MostPartitions).Select(_ => new Entry())];
 
@@ -20,7 +20,7 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
     public async ValueTask<StoredLives> GetStoredAsync(int partition, long least = 0)
     {
         var entry = _entries[partition];
-        var (incarnation, doubts) = (runtime.Store.IncarnationOf(partition), Volatile.Read(ref entry.Doubts));
+        var (incarnation, doubts) = (connection.Store.IncarnationOf(partition), Volatile.Read(ref entry.Doubts));
         if (entry.Known is { } known && Suffices(known)) return known.Lives;
         // The first read may have begun before this call; the second cannot have.
         var read = await JoinReadAsync(partition, entry);
@@ -51,8 +51,8 @@ internal sealed class RetiredLivesCache(ReplicationRuntime runtime)
     private async Task<Reading> ReadAsync(int partition, Entry entry)
     {
         // Taken before the read, so that the result is at least that new.
-        var (incarnation, doubts) = (runtime.Store.IncarnationOf(partition), Volatile.Read(ref entry.Doubts));
-        var lives = await runtime.Store.Tombstones.ReadLivesAsync(partition, entry.Known?.Lives, CancellationToken.None);
+        var (incarnation, doubts) = (connection.Store.IncarnationOf(partition), Volatile.Read(ref entry.Doubts));
+        var lives = await connection.Store.Tombstones.ReadLivesAsync(partition, entry.Known?.Lives, CancellationToken.None);
         return entry.Known = new Reading(incarnation, doubts, lives);
     }
 

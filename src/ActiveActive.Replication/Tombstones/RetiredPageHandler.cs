@@ -8,7 +8,7 @@ namespace ActiveActive.Replication;
 /// Tells another site which lives of a partition are over, before it receives the partition's state, so that late events cannot resurrect
 /// removed data meanwhile. Answers with an encoded <see cref="LifeSet"/>; one with fewer intervals than were asked for is the last.
 /// </summary>
-internal sealed class RetiredPageHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class RetiredPageHandler(RetiredLivesCache retiredLives) : ISiteLinkHandler
 {
     public const string Name = "replication.retired-page";
 
@@ -28,7 +28,7 @@ internal sealed class RetiredPageHandler(ReplicationRuntime runtime) : ISiteLink
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, after, intervals) = ReadRequest(request.Payload);
-        response.Write((await runtime.Retired.ReadAsync(partition)).Lives.Page(after, intervals).Encode());
+        response.Write((await retiredLives.ReadAsync(partition)).Lives.Page(after, intervals).Encode());
     }
 
     private static GrainLife? ReadLife(string text) =>
@@ -36,10 +36,10 @@ internal sealed class RetiredPageHandler(ReplicationRuntime runtime) : ISiteLink
 }
 
 /// <summary>The same in one answer, for earlier releases.</summary>
-internal sealed class RetiredHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class RetiredHandler(RetiredLivesCache retiredLives) : ISiteLinkHandler
 {
     public const string Name = "replication.retired";
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken) =>
-        response.Write((await runtime.Retired.ReadAsync(PartitionRequest.Read(request.Payload))).Lives.Encode());
+        response.Write((await retiredLives.ReadAsync(PartitionRequest.Read(request.Payload))).Lives.Encode());
 }

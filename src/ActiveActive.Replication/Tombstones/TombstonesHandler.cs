@@ -6,7 +6,7 @@ using ActiveActive.SiteLink;
 namespace ActiveActive.Replication;
 
 /// <summary>Lists a partition's tombstones for another site, newest first, a page at a time.</summary>
-internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkHandler
+internal sealed class TombstonesHandler(StoreConnection connection, ReplicationPeers peers) : ISiteLinkHandler
 {
     public const string Name = "replication.tombstones";
 
@@ -54,9 +54,9 @@ internal sealed class TombstonesHandler(ReplicationRuntime runtime) : ISiteLinkH
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
         var (partition, until, skip) = ReadRequest(request.Payload);
-        var page = await runtime.Store.Tombstones.ListAsync(partition, until, skip, PageSize, cancellationToken);
-        var taken = RepairMessage.Fitting(page, tombstone => RepairMessage.BytesOf(tombstone.Grain), runtime.PageBytes);
-        var marks = await ReadMarksAsync(runtime.Store, [.. page.Take(taken).Select(t => t.Grain)], cancellationToken);
+        var page = await connection.Store.Tombstones.ListAsync(partition, until, skip, PageSize, cancellationToken);
+        var taken = RepairMessage.Fitting(page, tombstone => RepairMessage.BytesOf(tombstone.Grain), peers.PageBytes);
+        var marks = await ReadMarksAsync(connection.Store, [.. page.Take(taken).Select(t => t.Grain)], cancellationToken);
         response.Write(WriteAnswer([.. page.Zip(marks, (tombstone, mark) => new ListedTombstone(tombstone.Grain, tombstone.Since, mark))]));
     }
 }

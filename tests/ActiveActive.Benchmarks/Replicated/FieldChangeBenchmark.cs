@@ -74,7 +74,7 @@ internal static class FieldChangeBenchmark
         for (var i = 0; i < Changes; i++)
         {
             await record.Change(i % fields, Value(i));
-            while (sites.Runtime.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Yield();
+            while (sites.Relay.Owned.Any(relay => relay.Depth > 0)) await Task.Yield();
         }
 
         var after = Total(sites);
@@ -83,7 +83,7 @@ internal static class FieldChangeBenchmark
 
     private static (long Events, long Bytes) Total(ReplicatedSites sites)
     {
-        var shipped = sites.Runtime.Shipped.Read();
+        var shipped = sites.Shipped.Read();
         return (shipped.Sum(s => s.Events), shipped.Sum(s => s.Bytes));
     }
 

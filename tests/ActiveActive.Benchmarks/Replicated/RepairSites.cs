@@ -16,7 +16,7 @@ internal sealed class RepairSites : IAsyncDisposable
 
     public IGrainFactory B => _apps[1].Services.GetRequiredService<IGrainFactory>();
 
-    public ReplicationRuntime[] Runtimes => [.. _apps.Select(app => app.Services.GetRequiredService<ReplicationRuntime>())];
+    public IServiceProvider[] Silos => [.. _apps.Select(app => app.Services)];
 
     public static Task<RepairSites> StartAsync(ReplicatedServices services, Action<AntiEntropyOptions> configure) =>
         StartWithAsync(services, options => configure(options.AntiEntropy));

@@ -23,7 +23,8 @@ internal sealed class ReplicatedSites : IAsyncDisposable
     private ReplicatedSites(ReplicatedServices services, BenchmarkProcess far, IHost home, ReplicatedStore farStore)
     {
         (_services, _far, _home, _farStore) = (services, far, home, farStore);
-        Runtime = home.Services.GetRequiredService<ReplicationRuntime>();
+        Relay = home.Services.GetRequiredService<RelayAgent>();
+        Shipped = home.Services.GetRequiredService<ShippedTotals>();
         Grains = home.Services.GetRequiredService<IGrainFactory>();
         Others = [.. services.Processes, far.Process];
         Quota.Hold(far.Process, services.HubA.Process, services.HubB.Process, services.StoreB.Process);
@@ -35,8 +36,11 @@ internal sealed class ReplicatedSites : IAsyncDisposable
     /// <summary>Grains of the home site.</summary>
     public IGrainFactory Grains { get; }
 
-    /// <summary>Replication of the home site.</summary>
-    public ReplicationRuntime Runtime { get; }
+    /// <summary>Ships the home site's writes.</summary>
+    public RelayAgent Relay { get; }
+
+    /// <summary>What the home site has shipped.</summary>
+    public ShippedTotals Shipped { get; }
 
     /// <summary>What the sites stand on.</summary>
     public ReplicatedServices Services => _services;
@@ -73,13 +77,14 @@ internal sealed class ReplicatedSites : IAsyncDisposable
     {
         Quota.Lift();
         do await Task.Delay(Look);
-        while (Runtime.Relay.Owned.Any(relay => relay.Depth > 0));
+        while (Relay.Owned.Any(relay => relay.Depth > 0));
         // What the store would hear a moment later belongs to the slice, too.
-        await Runtime.Relay.RecordAllAsync();
-        foreach (var relay in Runtime.Relay.Owned)
+        await Relay.RecordAllAsync();
+        var home = _home.Services.GetRequiredService<ISiteIdentity>().Site;
+        foreach (var relay in Relay.Owned)
         {
             var (incarnation, last) = relay.Head;
-            while (new PartitionInbox((await _farStore.ReadInboxAsync(relay.Partition, Runtime.Site)).Checkpoint).Highest(
+            while (new PartitionInbox((await _farStore.ReadInboxAsync(relay.Partition, home)).Checkpoint).Highest(
                 incarnation) < last) await Task.Delay(Look);
         }
     }

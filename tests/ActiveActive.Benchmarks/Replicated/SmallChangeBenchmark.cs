@@ -26,8 +26,8 @@ internal static class SmallChangeBenchmark
         await ComparedAsync(sites);
         await BenchmarkRedis.MakeDurableAsync(services.StoreA, services.StoreB);
         await services.StoreA.SetAsync("auto-aof-rewrite-percentage", "0");
-        var small = await MeasureAsync(sites.Runtimes[0], services, 1 << 10, progress);
-        var large = await MeasureAsync(sites.Runtimes[0], services, 1 << 20, progress);
+        var small = await MeasureAsync(sites.Silos[0], services, 1 << 10, progress);
+        var large = await MeasureAsync(sites.Silos[0], services, 1 << 20, progress);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"1 MB / 1 KB: to the hub {large[0] / small[0]:0.00}, to the store {large[1] / small[1]:0.00}, "
             + $"logged {large[2] / small[2]:0.00}"));
@@ -35,9 +35,9 @@ internal static class SmallChangeBenchmark
     }
 
     private static async Task<double[]> MeasureAsync(
-        ReplicationRuntime home, ReplicatedServices services, int bytes, Action<string> progress)
+        IServiceProvider home, ReplicatedServices services, int bytes, Action<string> progress)
     {
-        var record = home.Grains.GetGrain<IRecordGrain>(bytes);
+        var record = home.GetRequiredService<IGrainFactory>().GetGrain<IRecordGrain>(bytes);
         await record.Fill(Fields, Value(0, FieldBytes));
         for (var filler = 1; filler <= bytes / FillerBytes; filler++)
         {
@@ -63,24 +63,26 @@ internal static class SmallChangeBenchmark
     private static async Task ComparedAsync(RepairSites sites)
     {
         var began = Stopwatch.GetTimestamp();
-        foreach (var runtime in sites.Runtimes)
+        foreach (var (store, peer) in sites.Silos.Select(
+            silo => (silo.GetRequiredService<StoreConnection>().Store, silo.GetRequiredService<ReplicationPeers>().All.Single())))
             for (var partition = 0; partition < ReplicatedKeys.Partitions; partition++)
-                while (!(await runtime.Store.Inbox.ReadAsync(partition, runtime.Peers.Single())).IsWhole)
+                while (!(await store.Inbox.ReadAsync(partition, peer)).IsWhole)
                     await PauseAsync(20, began, $"the sites to compare partition {partition}");
     }
 
-    private static async Task ShippedAsync(ReplicationRuntime home)
+    private static async Task ShippedAsync(IServiceProvider home)
     {
         var began = Stopwatch.GetTimestamp();
-        while (home.Relay.Owned.Any(relay => relay.Depth > 0)) await PauseAsync(1, began, "the outbox to be sent");
+        while (home.GetRequiredService<RelayAgent>().Owned.Any(relay => relay.Depth > 0))
+            await PauseAsync(1, began, "the outbox to be sent");
     }
 
     private static Task PauseAsync(int milliseconds, long began, string what) => Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(2)
         ? Task.Delay(milliseconds) : throw new TimeoutException($"waited 2 min for {what}");
 
-    private static async Task<long[]> CountAsync(ReplicationRuntime home, ReplicatedServices services) =>
+    private static async Task<long[]> CountAsync(IServiceProvider home, ReplicatedServices services) =>
     [
-        home.Shipped.Read().Sum(type => type.Bytes),
+        home.GetRequiredService<ShippedTotals>().Read().Sum(type => type.Bytes),
         await services.StoreA.ReadAsync("total_net_input_bytes"),
         await services.StoreA.ReadAsync("aof_current_size"),
     ];

@@ -17,7 +17,7 @@ public sealed class RetiredLivesTests
         var options = Options();
         options.Settings["Replication:ComparePeriod"] = "00:00:02";
         await using var sites = await TestSites.StartAsync(["a", "b"], options: options, cancellationToken: Stop);
-        var (a, b) = (Runtime(sites["a"]), Runtime(sites["b"]));
+        var (a, b) = (Part<StoreConnection>(sites["a"]), Part<StoreConnection>(sites["b"]));
         var (atA, atB) = (sites["a"].Grains.GetGrain<IWordsGrain>("x"), sites["b"].Grains.GetGrain<IWordsGrain>("x"));
         await atA.Add("old", default, Ack.Remote);
         await atB.Remove("old");
@@ -28,19 +28,21 @@ public sealed class RetiredLivesTests
         var lives = (await LivesAsync(b, key)).OfSite(sites["a"].Id);
         Assert.False(lives.IsEmpty);
 
-        Assert.True(await b.Tombstones.RetireAsync(partition, b.Store.IncarnationOf(partition), lives, [key], Stop));
+        var tombstones = Part<LocalTombstones>(sites["b"]);
+        Assert.True(await tombstones.RetireAsync(partition, b.Store.IncarnationOf(partition), lives, [key], Stop));
 
         await Until.AnswerAsync("site a to forget the life", () => LivesAsync(a, key), left => !left.Covers(lives));
         Assert.Equal(["new"], await atA.Read());
     }
 
-    private static ReplicationRuntime Runtime(TestSite site) => site.Services.GetRequiredService<ReplicationRuntime>();
+    private static T Part<T>(TestSite site) where T : class => site.Services.GetRequiredService<T>();
 
-    private static async Task<LifeSet> LivesAsync(ReplicationRuntime site, string key) =>
+    private static async Task<LifeSet> LivesAsync(StoreConnection site, string key) =>
         LifeSet.Of(CausalContext.Peek((await site.Store.ReadStateAsync(key, Stop)).State).Lives.ToArray());
 
     /// <summary>A site that is being filled would ask for the lives anyway.</summary>
     private static Task<bool[]> WholeAsync(TestSites sites, int partition) => Task.WhenAll(sites.All.Select(site => Until.AnswerAsync(
-        $"site {site.Id} to lack nothing", () => Runtime(site).Tombstones.IsWholeAsync(partition, [.. Runtime(site).Peers], Stop),
+        $"site {site.Id} to lack nothing",
+        () => Part<LocalTombstones>(site).IsWholeAsync(partition, [.. Part<ReplicationPeers>(site).All], Stop),
         isWhole => isWhole)));
 }

@@ -27,14 +27,14 @@ public sealed class ClassEvolutionTests
             silo => silo.Services.PostConfigure<ReplicationOptions>(
                 options => options.StateClassFormat = silo.Configuration["Silo:Name"] == "b-1" ? allowed : 2),
             cancellationToken: Token);
-        ClassFormat FormatOf(TestSite site) => site.Services.GetRequiredService<ReplicationRuntime>().Formats.Format;
+        ClassFormat FormatOf(TestSite site) => site.Services.GetRequiredService<ClassFormats>().Format;
         await Until.TrueAsync("site a to hear of it", () => FormatOf(sites.A) == ClassFormat.One);
         await sites.A.Grains.Script<Pinboard>("x").AskAsync(g => g.Posts.ChangeAsync(posts => posts.Add("one")));
 
         allowed = 2;
         await sites.B.StopAsync(Token);
         await sites.B.StartAsync(Token);
-        var store = sites.A.Services.GetRequiredService<ReplicationRuntime>().Store;
+        var store = sites.A.Services.GetRequiredService<StoreConnection>().Store;
         await Until.AnswerAsync("site a to note it", () => store.ReadClassNotesAsync(Token), notes => notes.ContainsKey("format"));
         await sites.B.KillAsync();
         await sites.A.KillAsync();

@@ -19,15 +19,17 @@ public sealed class FirstEventTests
             cancellationToken: stop);
         await sites.SettledAsync(stop);
         var hub = sites.A.Memory.Hub;
-        var runtime = sites.B.Services.GetRequiredService<ReplicationRuntime>();
+        var peers = sites.B.Services.GetRequiredService<ReplicationPeers>();
+        var signed = sites.B.Services.GetRequiredService<SignedEvents>();
+        var codec = sites.B.Services.GetRequiredService<EnvelopeCodec>();
 
         var partitions = await Task.WhenAll(Enumerable.Range(0, hub.Partitions).Where(partition => hub.Bounds(partition).End > 0)
             .Select(partition => hub.ReadAsync(new(hub.Identity, partition), 0, stop)));
 
         var events = partitions.SelectMany(stored => stored).SelectMany(stored => EnvelopePack.Unpack(stored.Event.Payload)).ToArray();
-        var name = runtime.HubName(sites.A.Id);
-        Assert.Contains(events, bytes => runtime.Events.TryRead(bytes, name, out _) == EnvelopeStatus.Read);
-        Assert.DoesNotContain(events, bytes => runtime.Codec.TryRead(bytes, name, out _) == EnvelopeStatus.Read);
+        var name = peers.HubName(sites.A.Id);
+        Assert.Contains(events, bytes => signed.TryRead(bytes, name, out _) == EnvelopeStatus.Read);
+        Assert.DoesNotContain(events, bytes => codec.TryRead(bytes, name, out _) == EnvelopeStatus.Read);
     }
 
     [Theory, InlineData(true), InlineData(false)]

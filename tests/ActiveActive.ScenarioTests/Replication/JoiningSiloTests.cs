@@ -12,7 +12,8 @@ public sealed class JoiningSiloTests
     public async Task Events_OfPartitionsThatASiloTookOver_AreAppliedThere()
     {
         await using var sites = await JoinedAsync(s => s.B);
-        var (runtime, management) = (RuntimeOf(sites.B), sites.B.Grains.GetGrain<IManagementGrain>(0));
+        var assignment = AssignmentOf(sites.B);
+        var management = sites.B.Grains.GetGrain<IManagementGrain>(0);
 
         await ReplicatedSites.UntilAsync("each partition of the hub is read where its grains are", async () =>
         {
@@ -20,7 +21,7 @@ public sealed class JoiningSiloTests
             await WriteAsync(sites.A, "new", $"{Guid.NewGuid()}");
             var places = await Task.WhenAll(Enumerable.Range(0, ReplicationOptions.DefaultHubPartitions).Select(async partition =>
                 (Is: await management.GetActivationAddress(sites.B.Grains.GetGrain<IReplicationApplier>($"{partition}")),
-                    Should: runtime.Map.OwnerOf(partition))));
+                    Should: assignment.Map.OwnerOf(partition))));
             return places.All(place => place.Should!.Equals(place.Is));
         });
 
@@ -58,11 +59,12 @@ public sealed class JoiningSiloTests
     public async Task Events_OfPartitionsThatReturnedToASilo_AreUnconfirmedUntilTheyAreApplied()
     {
         await using var sites = await JoinedAsync(s => s.A);
-        var runtime = RuntimeOf(sites.A);
+        var agent = sites.A.Services.GetRequiredService<RelayAgent>();
+        var store = sites.A.Services.GetRequiredService<StoreConnection>().Store;
         await WriteAsync(sites.A, "second");
         var before = await ShippedAsync();
         await sites.A.StopSiloAsync(1);
-        await Until.TrueAsync("the first silo to have all partitions", () => runtime.Relay.Owned.Count() == ReplicatedKeys.Partitions);
+        await Until.TrueAsync("the first silo to have all partitions", () => agent.Owned.Count() == ReplicatedKeys.Partitions);
 
         await WriteAsync(sites.A, "third");
 
@@ -71,7 +73,7 @@ public sealed class JoiningSiloTests
         async Task<long[]> ShippedAsync() =>
         [
             .. (await Until.AnswerAsync(
-                "all to be shipped", () => runtime.Store.Counts.ReadAsync(Enumerable.Range(0, ReplicatedKeys.Partitions)),
+                "all to be shipped", () => store.Counts.ReadAsync(Enumerable.Range(0, ReplicatedKeys.Partitions)),
                 counts => counts.All(count => count.Dirty == 0))).Where(count => count.Grains > 0).Select(count => count.Confirmed),
         ];
     }
@@ -90,7 +92,7 @@ public sealed class JoiningSiloTests
             await sites.UntilIdenticalAsync();
             await site.StartSiloAsync(1);
             await ReplicatedSites.UntilAsync("both silos have partitions", () => Task.FromResult(
-                Enumerable.Range(0, ReplicatedKeys.Partitions).Select(RuntimeOf(site).Map.OwnerOf).Distinct().Count() == 2));
+                Enumerable.Range(0, ReplicatedKeys.Partitions).Select(AssignmentOf(site).Map.OwnerOf).Distinct().Count() == 2));
             return sites;
         }
         catch
@@ -103,5 +105,5 @@ public sealed class JoiningSiloTests
     private static Task<bool[]> WriteAsync(ReplicatedSites.Site site, string word, string grains = "joined") => Task.WhenAll(
         Enumerable.Range(0, Grains).Select(i => site.Grains.GetGrain<IWordsGrain>($"{grains}/{i}").Add(word, default, Ack.Local)));
 
-    private static ReplicationRuntime RuntimeOf(ReplicatedSites.Site site) => site.Services.GetRequiredService<ReplicationRuntime>();
+    private static PartitionAssignment AssignmentOf(ReplicatedSites.Site site) => site.Services.GetRequiredService<PartitionAssignment>();
 }

@@ -31,20 +31,20 @@ public sealed class LargeDataTests
             },
             cancellationToken: Token);
         var format = isOtherOlder ? ClassFormat.One : ClassFormat.Two;
-        await Until.TrueAsync($"format {format}", () => Runtime(sites.A).Formats.Format == format);
+        await Until.TrueAsync($"format {format}", () => Part<ClassFormats>(sites.A).Format == format);
         var lives = LifeSet.Of(Enumerable.Range(1, 2000).Select(n => new GrainLife(sites.A.Id, "earlier", 2 * (ulong)n)));
         await PlantAsync(sites.A, Crowd, "word");
-        Assert.True(await Runtime(sites.A).Tombstones.RetireAsync(Partition, Runtime(sites.A).Store.Incarnation.Value, lives, [], Token));
+        Assert.True(await Part<LocalTombstones>(sites.A).RetireAsync(Partition, StoreOf(sites.A).Incarnation.Value, lives, [], Token));
 
         await sites.B.KillAsync();
         sites.B.LoseStore();
         await sites.B.StartAsync(Token);
 
-        var store = Runtime(sites.B).Store;
+        var store = StoreOf(sites.B);
         await Until.AnswerAsync("site b to be filled", () => store.Inbox.ReadAsync(Partition, sites.A.Id, Token), inbox => inbox.IsWhole);
         Assert.Equal(Crowd.Length, (await store.Digests.ListBucketAsync(Partition, Bucket, cancellationToken: Token)).Count);
         Assert.Equal(lives.Encode(), (await store.ReadRetiredAsync(Partition, Token)).Lives.Encode());
-        var stored = await Runtime(sites.A).Store.Tombstones.ReadLivesAsync(Partition, null, Token);
+        var stored = await StoreOf(sites.A).Tombstones.ReadLivesAsync(Partition, null, Token);
         Assert.Equal(isOtherOlder ? lives.Encode() : [], stored.OneValue.ToArray());
     }
 
@@ -69,7 +69,7 @@ public sealed class LargeDataTests
 
         foreach (var site in new[] { sites.A, sites.B })
             await Until.AnswerAsync(
-                $"site {site.Id} to forget all", () => Runtime(site).Store.Counts.ReadAsync(Partition, Token),
+                $"site {site.Id} to forget all", () => StoreOf(site).Counts.ReadAsync(Partition, Token),
                 counts => counts is { Grains: 0, Tombstones: 0 });
     }
 
@@ -80,11 +80,10 @@ public sealed class LargeDataTests
         await PlantAsync(sites.A, Crowd[..1], new string('x', 20_000));
         await PlantAsync(sites.A, Crowd[1..9], "word");
 
-        var repair = new PartitionRepair(
-            Runtime(sites.B), Runtime(sites.B).AntiEntropy.Pace, Partition, sites.A.Id, ComparisonScope.Everything);
+        var repair = Part<PartitionRepairFactory>(sites.B).Create(Partition, sites.A.Id, ComparisonScope.Everything);
         await repair.RunAsync(Token);
 
-        Assert.Equal(8, (await Runtime(sites.B).Store.Digests.ListBucketAsync(Partition, Bucket, cancellationToken: Token)).Count);
+        Assert.Equal(8, (await StoreOf(sites.B).Digests.ListBucketAsync(Partition, Bucket, cancellationToken: Token)).Count);
         Assert.True(repair is { TooLarge: not null, Comparison.IsWhole: false });
     }
 
@@ -105,7 +104,7 @@ public sealed class LargeDataTests
 
         Assert.Equal(
             [MergeAnswer.TooLarge],
-            await Runtime(sites.B).Merging.MergeAsync($"test.words/{Crowd[0]}", "words", [new(1, Encode("word"))]));
+            await Part<GrainMerger>(sites.B).MergeAsync($"test.words/{Crowd[0]}", "words", [new(1, Encode("word"))]));
     }
 
     [Fact]
@@ -113,9 +112,9 @@ public sealed class LargeDataTests
     {
         await using var sites = await TwoSites.StartAsync(silo => NarrowLink.Use(silo, 16 << 20), cancellationToken: Token);
         await PlantAsync(sites.A, Crowd[..1], new string('x', 1_000_000));
-        ((NarrowLink)Runtime(sites.B).Link).BytesPerSecond = 100_000;
+        ((NarrowLink)Part<ReplicationPeers>(sites.B).Link).BytesPerSecond = 100_000;
 
-        var (states, silent) = await Runtime(sites.B).Missing.FetchAllAsync(Partition, KeyOf(sites.B, Crowd[0]));
+        var (states, silent) = await Part<MissingStates>(sites.B).FetchAllAsync(Partition, KeyOf(sites.B, Crowd[0]));
 
         Assert.Equal((1, 0), (states.Count, silent.Count));
     }
@@ -128,7 +127,7 @@ public sealed class LargeDataTests
         // In both sites, so that no repair moves them meanwhile.
         foreach (var site in new[] { sites.A, sites.B }) await PlantAsync(site, Crowd[..3], state);
 
-        var answer = await Runtime(sites.B).Link.GetPeer(sites.A.Id).CallAsync(
+        var answer = await Part<ReplicationPeers>(sites.B).Link.GetPeer(sites.A.Id).CallAsync(
             PullHandler.Name, PullHandler.WriteRequest(Partition, [.. Crowd[..3].Select(key => KeyOf(sites.A, key))]),
             TimeSpan.FromMinutes(1), Token);
 
@@ -144,17 +143,18 @@ public sealed class LargeDataTests
                 options => (options.AntiEntropy.ScrubStatesPerSecond, options.AntiEntropy.ScrubBytesPerSecond) = (states, bytes)),
             cancellationToken: Token);
         foreach (var site in new[] { sites.A, sites.B }) await PlantAsync(site, Crowd[..22], new string('x', 3300));
-        var (runtime, watch) = (Runtime(sites.A), Stopwatch.StartNew());
+        var watch = Stopwatch.StartNew();
 
-        await new PartitionRepair(runtime, runtime.Background.Pace, Partition, sites.B.Id, ComparisonScope.Lasting, [Bucket])
-            .RunAsync(Token);
+        await Part<PartitionRepairFactory>(sites.A).CreateScrub(Partition, sites.B.Id, Bucket).RunAsync(Token);
 
         Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(1), TimeSpan.MaxValue);
     }
 
-    private static ReplicationRuntime Runtime(TestSite site) => site.Services.GetRequiredService<ReplicationRuntime>();
+    private static T Part<T>(TestSite site) where T : class => site.Services.GetRequiredService<T>();
 
-    private static string KeyOf(TestSite site, string key) => Runtime(site).Keys.Grain($"test.words/{key}", "words").ToString();
+    private static ReplicatedStore StoreOf(TestSite site) => Part<StoreConnection>(site).Store;
+
+    private static string KeyOf(TestSite site, string key) => StoreOf(site).Keys.Grain($"test.words/{key}", "words").ToString();
 
     private static string[] FindCrowd(int grains) =>
     [
@@ -172,7 +172,7 @@ public sealed class LargeDataTests
     /// <summary>Stores states that nobody ships.</summary>
     private static Task PlantAsync(TestSite site, string[] keys, byte[] state) => Task.WhenAll(keys.Select(async key =>
     {
-        var (store, grain) = (Runtime(site).Store, KeyOf(site, key));
+        var (store, grain) = (StoreOf(site), KeyOf(site, key));
         var write = new GrainWrite
         {
             Key = grain, Name = "planted", Incarnation = store.Incarnation.Value, ExpectedVersion = 0, Schema = 1, State = state,

@@ -269,18 +269,19 @@ public sealed class ReplicatedStateTests
     /// <summary>Writes to a grain as older code did, which accepted any id, and notifies the relay.</summary>
     private static async Task LeaveAsync(ReplicatedSites.Site site, string grain)
     {
-        var runtime = site.Services.GetRequiredService<ReplicationRuntime>();
+        var connection = site.Services.GetRequiredService<StoreConnection>();
+        var agent = site.Services.GetRequiredService<RelayAgent>();
         var (partition, name, life) =
-            (ReplicatedKeys.PartitionOf(grain), runtime.Keys.Grain(grain, "words").ToString(),
+            (ReplicatedKeys.PartitionOf(grain), connection.Keys.Grain(grain, "words").ToString(),
                 new GrainLife(site.Id, site.Incarnation, 1_000_000));
         var state = Causal<AddWinsSet<string, TextCodec>>.Empty.Mutate(life, (words, m) => words.Add(m, "x")).State.Encode();
-        var commit = await runtime.Store.WriteAsync(partition, new GrainWrite
+        var commit = await connection.Store.WriteAsync(partition, new GrainWrite
         {
             Key = name, Incarnation = site.Incarnation, ExpectedVersion = 0, Retired = 0, Name = "older", Schema = 1, State = state,
             Life = life.ToString(), BeginsLife = true, LastDot = 1,
             Pending = new PendingDelta(state, 0, 1, 0),
         });
         Assert.Equal(GrainCommitStatus.Committed, commit.Status);
-        runtime.Relay.MarkOwn(partition, name);
+        agent.MarkOwn(partition, name);
     }
 }

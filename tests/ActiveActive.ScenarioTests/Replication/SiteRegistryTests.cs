@@ -11,16 +11,17 @@ public sealed class SiteRegistryTests
     public async Task Store_EmptiedUnderRunningSilos_ForgetsNoSite()
     {
         await using var sites = await TwoSites.StartAsync();
-        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
+        var connection = sites.A.Services.GetRequiredService<StoreConnection>();
+        var registry = sites.A.Services.GetRequiredService<SiteRegistry>();
         var audits = new TaskCompletionSource();
-        runtime.Store.Stores[0].Vouched = new(audits.Task);
+        connection.Store.Stores[0].Vouched = new(audits.Task);
 
         sites.A.Memory.Store.Lose();
-        await runtime.Store.Data.Session.ReadmitAsync(default);
-        var others = await runtime.Sites.OthersAsync();
+        await connection.Store.Data.Session.ReadmitAsync(default);
+        var others = await registry.OthersAsync();
         audits.SetResult();
 
         Assert.Equal([sites.B.Id], others);
-        await Until.AnswerAsync("both sites are registered again", () => runtime.Sites.ListAsync(), known => known.Count == 2);
+        await Until.AnswerAsync("both sites are registered again", () => registry.ListAsync(), known => known.Count == 2);
     }
 }

@@ -27,7 +27,7 @@ public sealed class StrangeEventTests
                 [new HubMessage(StreamId.Create(ReplicationStreams.NamespaceOf(sites.A.Id), $"{partition}"), EventEncoding.Raw, envelope)]);
         await sites.A.Grains.GetGrain<IVotes>("tea").Cast(OperationId.Parse("ann"));
         var ends = Enumerable.Range(0, hub.Partitions).Select(partition => hub.Bounds(partition).End).ToArray();
-        var inbox = sites.B.Services.GetRequiredService<ReplicationRuntime>().Store.Inbox;
+        var inbox = sites.B.Services.GetRequiredService<StoreConnection>().Store.Inbox;
         var (rounds, heldUp) = (0, 0);
 
         await Until.HoldsAsync("every partition to be read past the event", async () =>

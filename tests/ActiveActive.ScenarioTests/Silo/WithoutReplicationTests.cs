@@ -21,5 +21,6 @@ public sealed class WithoutReplicationTests
         Assert.Contains("Replication:Enabled", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(sites.B, await sites.OwnerAsync());
         Assert.Null(sites.A.Services.GetService<ReplicationRuntime>());
+        Assert.Null(sites.A.Services.GetService<StoreConnection>());
     }
 }

@@ -28,13 +28,14 @@ public sealed class IdleGrainTests
     public async Task Merge_IntoManyLargeIdleGrains_KeepsFewOfThemInMemory()
     {
         await using var sites = await ReplicatedSites.StartAsync(settings: new() { ["Replication:ComparePeriod"] = "01:00:00" });
-        var runtime = sites.B.Services.GetRequiredService<ReplicationRuntime>();
+        var merger = sites.B.Services.GetRequiredService<GrainMerger>();
+        var standIns = sites.B.Services.GetRequiredService<StandIns>();
         EncodedDelta[] large = [new(1, ReplicaBench.Of("a", new string('x', 4_000_000)).Encode())];
 
         for (var i = 0; i < 10; i++)
-            Assert.Equal([MergeAnswer.Applied], await runtime.Merging.MergeAsync($"test.moody/large/{i}", "words", large));
+            Assert.Equal([MergeAnswer.Applied], await merger.MergeAsync($"test.moody/large/{i}", "words", large));
 
-        Assert.InRange(runtime.StandIns.Count, 0, 8);
+        Assert.InRange(standIns.Count, 0, 8);
         Assert.Single(await Moody(sites.B, "large/9").Read());
     }
 

@@ -11,13 +11,14 @@ public sealed class RegainedPartitionTests
     public async Task Partition_RegainedUnderANewIncarnation_IsCountedWhileIdle()
     {
         await using var sites = await TwoSites.StartAsync();
-        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
-        var relay = runtime.Relay.Owned.First();
+        var connection = sites.A.Services.GetRequiredService<StoreConnection>();
+        var agent = sites.A.Services.GetRequiredService<RelayAgent>();
+        var relay = agent.Owned.First();
         await relay.ReserveAsync(default);
         relay.OnMapChanged(owned: false);
-        var before = runtime.Store.Incarnation.Value;
-        await runtime.Store.Stores[0].CondemnAsync(before, "a test says so", default);
-        Assert.NotEqual(before, runtime.Store.Incarnation.Value);
+        var before = connection.Store.Incarnation.Value;
+        await connection.Store.Stores[0].CondemnAsync(before, "a test says so", default);
+        Assert.NotEqual(before, connection.Store.Incarnation.Value);
 
         relay.OnMapChanged(owned: true);
 

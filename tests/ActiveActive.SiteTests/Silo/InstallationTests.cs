@@ -52,7 +52,7 @@ public sealed class InstallationTests
         Assert.Equal(shared, await SharedAsync());
 
         async Task<string[]> SharedAsync() =>
-            [.. StateKinds.NotesAmong(await sites.B.Services.GetRequiredService<ReplicationRuntime>().Store.ReadClassNotesAsync(Stop))
+            [.. StateKinds.NotesAmong(await sites.B.Services.GetRequiredService<StoreConnection>().Store.ReadClassNotesAsync(Stop))
                 .Keys.Order()];
     }
 

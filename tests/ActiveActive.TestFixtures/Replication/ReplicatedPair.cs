@@ -104,7 +104,7 @@ internal abstract class ReplicatedSite
     public abstract IServiceProvider Services { get; }
 
     /// <summary>Incarnation of the store as the first silo knows it.</summary>
-    public string Incarnation => Services.GetRequiredService<ReplicationRuntime>().Store.Incarnation.Value;
+    public string Incarnation => Services.GetRequiredService<StoreConnection>().Store.Incarnation.Value;
 
     public IGrainFactory Grains => Services.GetRequiredService<IGrainFactory>();
 
@@ -132,7 +132,7 @@ internal abstract class ReplicatedSite
 
     /// <summary>A grain shows a merge only once it has the store's answer (G8), and a test can read the store before that.</summary>
     public Task WhenAnsweredAsync(IEnumerable<string> keys) => Task.WhenAll(
-        Silos.SelectMany(silo => keys.Select(silo.GetRequiredService<ReplicationRuntime>().Directory.Find))
+        Silos.SelectMany(silo => keys.Select(silo.GetRequiredService<ReplicaDirectory>().Find))
             .OfType<IActivatedReplica>().Where(replica => replica.IsActive).Select(replica =>
             {
                 var inFlight = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -155,6 +155,6 @@ internal abstract class ReplicatedSite
         {
             // One that has just been called is not idle yet.
             await Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
-            return haveGone(Services.GetRequiredService<ReplicationRuntime>().Directory);
+            return haveGone(Services.GetRequiredService<ReplicaDirectory>());
         });
 }

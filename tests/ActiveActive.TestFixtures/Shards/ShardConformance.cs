@@ -48,7 +48,7 @@ public abstract class ShardConformance
         }
     }
 
-    private protected static ReplicatedStore StoreOf(TestSite site) => site.Services.GetRequiredService<ReplicationRuntime>().Store;
+    private protected static ReplicatedStore StoreOf(TestSite site) => site.Services.GetRequiredService<StoreConnection>().Store;
 
     private protected static ICount CountOf<T>(TestSite site, int key) => site.Grains.GetGrain<ICount>(key, typeof(T).FullName);
 

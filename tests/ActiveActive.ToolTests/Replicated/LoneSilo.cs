@@ -1,5 +1,5 @@
-using System.Diagnostics.Metrics;
 using System.Net;
+using System.Runtime.CompilerServices;
 using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
@@ -22,16 +22,10 @@ namespace ActiveActive.Tests.Replicated;
 internal sealed class LoneSilo : IAsyncDisposable
 {
     private readonly ServiceProvider _services;
-    private readonly ReplicationRuntime _runtime;
-    private readonly RememberedStates _remembered = new();
+    private readonly FacetDependencies _shared;
 
     private LoneSilo(string redis, int kept, int queueLength)
     {
-        _services = new ServiceCollection().AddMetrics().AddLogging().AddSingleton<StateKinds>().AddSingleton<BothSitesWarnings>()
-            .AddSingleton(new GrainTypeResolver([], null!)).AddSingleton(services => new UndeclaredStates(services, TimeProvider.System))
-            .AddSingleton<SiloStop>().AddSingleton(Stub<ISiteLink>.Of(
-                (method, _) => method.Name == "get_IsEnabled" ? false : throw new NotSupportedException(method.Name)))
-                .BuildServiceProvider();
         var options = new ReplicationOptions
         {
             Store = new ReplicatedStoreOptions
@@ -42,18 +36,29 @@ internal sealed class LoneSilo : IAsyncDisposable
             Keys = new EnvelopeKeys([.. Enumerable.Range(1, EnvelopeKeys.MinBytes).Select(i => (byte)i)]), Hub = _ => { },
             MaxGrainsKeptRecent = kept,
         };
-        _runtime = new ReplicationRuntime(
-            Options.Create(options), Stub<ISiteIdentity>.Of((_, _) => SiteId.Parse("a")),
-            Stub<IClusterMembershipService>.Of((method, _) => throw new NotSupportedException(method.Name)),
-            Stub<ILocalSiloDetails>.Of((method, _) => method.Name == "get_SiloAddress" ? SiloAddress.New(IPAddress.Loopback, 1, 1) : "a-1"),
-            Stub<IGrainFactory>.Of((method, _) => throw new NotSupportedException(method.Name)), _services,
-            new ReplicaDirectory(new ReplicatedKeys(options.Store.ServiceId)), _remembered,
-            new ReplicationMetrics(_services.GetRequiredService<IMeterFactory>()), Time, NullLoggerFactory.Instance);
+        var services = new ServiceCollection().AddMetrics().AddLogging().AddSingleton(Options.Create(options))
+            .AddSingleton<TimeProvider>(Time).AddSingleton<SiloStop>().AddSingleton<ReplicationRuntime>()
+            .AddSingleton(Stub<ISiteIdentity>.Of((_, _) => SiteId.Parse("a")))
+            .AddSingleton(Stub<ILocalSiloDetails>.Of(
+                (method, _) => method.Name == "get_SiloAddress" ? SiloAddress.New(IPAddress.Loopback, 1, 1) : "a-1"))
+            .AddSingleton(Stub<ISiteLink>.Of(
+                (method, _) => method.Name == "get_IsEnabled" ? false : throw new NotSupportedException(method.Name)))
+            .AddSingleton(Unused<IClusterMembershipService>()).AddSingleton(Unused<IClusterManifestProvider>())
+            .AddSingleton(Unused<IGrainFactory>()).AddSingleton<GrainPropertiesResolver>()
+            .AddSingleton(new GrainTypeResolver([], null!)).AddSingleton(new GrainClassMap(null!, null!));
+        ReplicatedStateHostingExtensions.AddParts(services);
+        // Its constructor needs Orleans' internal services, and there is no other silo to call.
+        services.AddSingleton((RelayServiceClient)RuntimeHelpers.GetUninitializedObject(typeof(RelayServiceClient)));
+        _services = services.BuildServiceProvider();
+        _shared = _services.GetRequiredService<FacetDependencies>();
+        MaxMemoryAge = options.MaxMemoryAge;
+
+        static T Unused<T>() where T : class => Stub<T>.Of((method, _) => throw new NotSupportedException(method.Name));
     }
 
     public FakeTimeProvider Time { get; } = new(DateTimeOffset.UnixEpoch.AddDays(20_000));
 
-    public TimeSpan MaxMemoryAge => _runtime.Options.MaxMemoryAge;
+    public TimeSpan MaxMemoryAge { get; }
 
     /// <summary>Cache checks by outcome, as exported in the metric.</summary>
     public IReadOnlyDictionary<string, long> Comparisons =>
@@ -63,7 +68,7 @@ internal sealed class LoneSilo : IAsyncDisposable
     {
         var silo = new LoneSilo(redis, kept, queueLength);
         ILifecycleObserver? connecting = null;
-        silo._runtime.Participate(Stub<ISiloLifecycle>.Of((_, arguments) =>
+        silo._services.GetRequiredService<ReplicationRuntime>().Participate(Stub<ISiloLifecycle>.Of((_, arguments) =>
         {
             if (arguments is [_, ServiceLifecycleStage.RuntimeStorageServices, ILifecycleObserver observer]) connecting = observer;
             return null;
@@ -73,10 +78,10 @@ internal sealed class LoneSilo : IAsyncDisposable
     }
 
     /// <summary>States whose cache is checked in the background.</summary>
-    public int Kept => _runtime.Keeper.Count;
+    public int Kept => _shared.Keeper.Count;
 
     /// <summary>Compares them once, those that need it.</summary>
-    public Task KeepAsync() => _runtime.Keeper.TurnAsync();
+    public Task KeepAsync() => _shared.Keeper.TurnAsync();
 
     /// <summary>Creates an activation of a grain, even if one exists.</summary>
     public async Task<Activation> ActivateAsync(string key, params string[] states)
@@ -86,11 +91,7 @@ internal sealed class LoneSilo : IAsyncDisposable
         return activation;
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _runtime.DisposeAsync();
-        await _services.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _services.DisposeAsync();
 
     /// <summary>One activation.</summary>
     internal sealed class Activation
@@ -102,7 +103,7 @@ internal sealed class LoneSilo : IAsyncDisposable
 
         public Activation(LoneSilo silo, GrainId grain, string[] states)
         {
-            _filter = new RememberedStateFilter(silo._remembered, silo._services.GetRequiredService<BothSitesWarnings>());
+            _filter = new RememberedStateFilter(silo._shared.Remembered, silo._services.GetRequiredService<BothSitesWarnings>());
             var scheduler = Stub<IWorkItemScheduler>.Of((method, arguments) => arguments is [Action<object?> action, { } state]
                 ? Task.Factory.StartNew(action, state, CancellationToken.None, TaskCreationOptions.None, _turns)
                 : throw new NotSupportedException(method.Name));
@@ -114,7 +115,7 @@ internal sealed class LoneSilo : IAsyncDisposable
                 var other => throw new NotSupportedException(other),
             });
             _states = [.. states.Select(name => new ReplicatedStateFacet<Words>(
-                _context, silo._runtime, name, 1, ConflictRules.Default, NullLogger<ReplicatedStateFacet<Words>>.Instance))];
+                _context, silo._shared, name, 1, ConflictRules.Default, NullLogger<ReplicatedStateFacet<Words>>.Instance))];
         }
 
         /// <summary>Key of the first state in the store.</summary>

@@ -207,7 +207,7 @@ public sealed class DamagedStateTests(DamagedStateTests.World world) : IClassFix
     {
         Tool.Require("redis-server", "redis-server");
         await using var redis = await ConnectionMultiplexer.ConnectAsync(site.Store.ConnectionString);
-        await damage(site.Services.GetRequiredService<ReplicationRuntime>().Keys.Grain($"test.words/{key}", "words"), redis.GetDatabase());
+        await damage(site.Services.GetRequiredService<StoreConnection>().Keys.Grain($"test.words/{key}", "words"), redis.GetDatabase());
     }
 
     /// <summary>What 'verify' compares.</summary>

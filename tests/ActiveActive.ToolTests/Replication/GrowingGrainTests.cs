@@ -113,7 +113,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
             Assert.Equal(new StoredPatches(1, 512), (await (await site.ReaderAsync()).ReadAsync(key)).Patches);
         }
 
-        long Shipped() => Sites.A.Services.GetRequiredService<ReplicationRuntime>().Shipped.Read().Sum(type => type.Bytes);
+        long Shipped() => Sites.A.Services.GetRequiredService<ShippedTotals>().Read().Sum(type => type.Bytes);
     }
 
     [Theory]
@@ -162,7 +162,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
     {
         await using var sites = await TwoSites.StartAsync(
             silo => NarrowLink.Use(silo, 1 << 20), cancellationToken: TestContext.Current.CancellationToken);
-        ((NarrowLink)sites.A.Services.GetRequiredService<ReplicationRuntime>().Link).IsEnabled = hasLink;
+        ((NarrowLink)sites.A.Services.GetRequiredService<ReplicationPeers>().Link).IsEnabled = hasLink;
         var (here, there) = (sites.A.Grains.GetGrain<IWordsGrain>("wide"), sites.B.Grains.GetGrain<IWordsGrain>("wide"));
 
         var error = await Assert.ThrowsAsync<StateTooLargeException>(() => here.Add(new string('x', 1_100_000), default, Ack.Local));
@@ -184,15 +184,16 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
                 silo.Services.PostConfigure<ReplicationOptions>(options => options.StateClassFormat = configured);
             },
             cancellationToken: TestContext.Current.CancellationToken);
-        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
-        await Until.TrueAsync("format 1", () => runtime.Formats is { HasAsked: true, Format: ClassFormat.One });
+        var merger = sites.A.Services.GetRequiredService<GrainMerger>();
+        var formats = sites.A.Services.GetRequiredService<ClassFormats>();
+        await Until.TrueAsync("format 1", () => formats is { HasAsked: true, Format: ClassFormat.One });
 
         Assert.Equal(MergeAnswer.Applied, await MergeAsync("grown", 'b', 500_000));
         Assert.Equal(MergeAnswer.Applied, await MergeAsync("grown", 'c', 500_000));
         Assert.Equal(answer, await MergeAsync("grown", 'd', 100_000));
         Assert.Equal(MergeAnswer.Applied, await MergeAsync("refilled", 'b', 1_100_000));
 
-        async Task<MergeAnswer> MergeAsync(string key, char site, int letters) => (await runtime.Merging.MergeAsync(
+        async Task<MergeAnswer> MergeAsync(string key, char site, int letters) => (await merger.MergeAsync(
             $"test.words/{key}", "words", [new(1, ReplicaBench.Of($"{site}", new string(site, letters)).Encode())]))[0];
     }
 
@@ -211,7 +212,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
                 ["SiteLink:StreamQueueBytes"] = $"{8 << 20}",
             });
             await ReplicatedSites.UntilAsync("both sites write format 2", () => Task.FromResult(Array.TrueForAll(
-                [Sites.A, Sites.B], site => site.Services.GetRequiredService<ReplicationRuntime>().Formats.Format == ClassFormat.Two)));
+                [Sites.A, Sites.B], site => site.Services.GetRequiredService<ClassFormats>().Format == ClassFormat.Two)));
         }
 
         public ValueTask DisposeAsync() => Sites.DisposeAsync();

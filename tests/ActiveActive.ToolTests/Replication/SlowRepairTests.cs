@@ -13,15 +13,17 @@ public sealed class SlowRepairTests
     {
         await using var sites = await ReplicatedSites.StartAsync(isOnRedis: true);
         await Words(sites.A, "like").Add("word", default, Ack.Local);
-        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
-        var theirs = await runtime.Store.ReadStateAsync(runtime.Keys.Grain("test.words/like", "words").ToString());
+        var connection = sites.A.Services.GetRequiredService<StoreConnection>();
+        var merger = sites.A.Services.GetRequiredService<GrainMerger>();
+        var standIns = sites.A.Services.GetRequiredService<StandIns>();
+        var theirs = await connection.Store.ReadStateAsync(connection.Keys.Grain("test.words/like", "words").ToString());
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{sites.A.Store.ConnectionString},allowAdmin=true");
 
         await redis.GetServers()[0].ExecuteAsync("CLIENT", "PAUSE", 1000, "WRITE");
-        var repair = runtime.Merging.MergeAsync(
+        var repair = merger.MergeAsync(
             "test.words/brought", "words", [new EncodedDelta(theirs.Schema, theirs.State)], sites.A.Incarnation, isWhole: true);
         await ReplicatedSites.UntilAsync(
-            "the repair has begun", () => Task.FromResult(runtime.StandIns.Has("test.words/brought", "words")));
+            "the repair has begun", () => Task.FromResult(standIns.Has("test.words/brought", "words")));
 
         Assert.Equal(["word"], await Words(sites.A, "brought").Read());
         Assert.True((await repair)[0] <= MergeAnswer.AlreadyApplied);

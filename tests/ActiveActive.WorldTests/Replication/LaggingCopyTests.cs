@@ -48,7 +48,7 @@ public sealed class LaggingCopyTests
         // A restart alone ends no incarnation.
         await sites.A.StopSiloAsync(0);
         await sites.A.StartSiloAsync(0);
-        await sites.A.Services.GetRequiredService<ReplicationRuntime>().Store.Stores[0].Vouched.Value;
+        await sites.A.Services.GetRequiredService<StoreConnection>().Store.Stores[0].Vouched.Value;
         Assert.Equal(shipped.Incarnation, sites.A.Incarnation);
         await sites.A.StopSiloAsync(0);
         await redis.GoBackAsync();

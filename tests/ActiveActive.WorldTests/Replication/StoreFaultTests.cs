@@ -14,16 +14,17 @@ public sealed class StoreFaultTests
     {
         await using var sites = await ReplicatedSites.StartAsync(settings: new() { ["Store:CommandTimeout"] = "00:00:05" });
         await ReplicatedSites.AnswerAsync(() => Words(sites.A, "stalled").Add("word", OperationId.Parse("once"), Ack.Local));
-        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
+        var connection = sites.A.Services.GetRequiredService<StoreConnection>();
+        var merger = sites.A.Services.GetRequiredService<GrainMerger>();
         var state = await ReplicatedSites.AnswerAsync(
-            () => runtime.Store.ReadStateAsync(runtime.Keys.Grain("test.words/stalled", "words").ToString()));
+            () => connection.Store.ReadStateAsync(connection.Keys.Grain("test.words/stalled", "words").ToString()));
         await sites.A.RestAsync("test.words/stalled");
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{sites.A.Store.ConnectionString},allowAdmin=true");
 
         await redis.GetServers()[0].ExecuteAsync("CLIENT", "PAUSE", 7000, "ALL");
         // Interleaves with the grain's calls: it has the state read once more while they are answered.
         var merge = ReplicatedSites.AnswerAsync(
-            () => runtime.Merging.MergeAsync("test.words/stalled", "words", [new EncodedDelta(state.Schema, state.State)]));
+            () => merger.MergeAsync("test.words/stalled", "words", [new EncodedDelta(state.Schema, state.State)]));
 
         Assert.Equal(["word"], await ReplicatedSites.AnswerAsync(() => Words(sites.A, "stalled").Read()));
         await merge;
@@ -67,9 +68,9 @@ public sealed class StoreFaultTests
         await Words(sites.A, "damaged").Add("word", default, Ack.Local);
         await sites.UntilIdenticalAsync();
         await sites.A.RestAsync("test.words/damaged");
-        var runtime = sites.A.Services.GetRequiredService<ReplicationRuntime>();
+        var connection = sites.A.Services.GetRequiredService<StoreConnection>();
         await using (var redis = await ConnectionMultiplexer.ConnectAsync(sites.A.Store.ConnectionString))
-            await redis.GetDatabase().HashSetAsync(runtime.Keys.Grain("test.words/damaged", "words").ToString(), "s", "\u0007no state");
+            await redis.GetDatabase().HashSetAsync(connection.Keys.Grain("test.words/damaged", "words").ToString(), "s", "\u0007no state");
 
         // Nobody can give it what it had.
         sites.A.CutLink();

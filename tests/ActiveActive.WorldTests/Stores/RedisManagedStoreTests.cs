@@ -23,9 +23,9 @@ public sealed class RedisManagedStoreTests() : ReplicatedStoreTests(new RedisPro
         sites.A.Settings["Store:ConnectionString"] = proxy.ConnectionString;
         sites.A.Settings["Store:Durability"] = "PowerLoss";
         await sites.A.StartSiloAsync(0);
-        Assert.Equal("declared-power-loss", sites.A.Services.GetRequiredService<ReplicationRuntime>().Store.DurabilityName);
+        Assert.Equal("declared-power-loss", sites.A.Services.GetRequiredService<StoreConnection>().Store.DurabilityName);
         await LaggingCopyTests.AddAsync(sites, 3, total: 3);
-        var store = sites.A.Services.GetRequiredService<ReplicationRuntime>().Store;
+        var store = sites.A.Services.GetRequiredService<StoreConnection>().Store;
         await ReplicatedSites.UntilAsync("site a's store is complete", async () =>
             !(await store.ReadInboxAsync(ReplicatedKeys.PartitionOf("test.tally/t"), sites.B.Id)).NeedsState);
         await using var copy = await Redis.LaggingCopyAsync();
