@@ -22,27 +22,16 @@ internal sealed partial class StoreAuditor(
     /// <summary>Several times as long as a running silo takes to record what it has shipped.</summary>
     private static readonly TimeSpan Recording = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private readonly int[] _partitions = [.. Enumerable.Range(0, connection.Keys.Count)];
     private string _notedUnder = shard.Incarnation.Value;
+    private long _audits;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (shard.IsConnected) await shard.Vouched.Value;
-        using var timer = new PeriodicTimer(Period, time);
-        for (var audit = 1L; await timer.WaitForNextTickAsync(cancellationToken); audit++)
-        {
-            try
-            {
-                await shard.AuditAsync(cancellationToken);
-                if (shard.Number == 0) await KeepNotesAsync(cancellationToken);
-                if (audit % AuditsPerSettings == 0) await shard.Data.Session.RereadSettingsAsync(cancellationToken);
-            }
-            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-            {
-                LogNotAudited(logger, error.Message);
-            }
-        }
+        var audits = new Periodic(Period, time) { OnError = error => LogNotAudited(logger, error.Message) };
+        await audits.RunAsync(AuditAsync, cancellationToken);
     }
 
     /// <summary>
@@ -67,6 +56,14 @@ internal sealed partial class StoreAuditor(
         }
     }
 
+    private async Task AuditAsync(CancellationToken cancellationToken)
+    {
+        _audits++;
+        await shard.AuditAsync(cancellationToken);
+        if (shard.Number == 0) await KeepNotesAsync(cancellationToken);
+        if (_audits % AuditsPerSettings == 0) await shard.Data.Session.RereadSettingsAsync(cancellationToken);
+    }
+
     /// <summary>Gives a new incarnation what silos note as they start. No comparison with another site brings that back.</summary>
     private async Task KeepNotesAsync(CancellationToken cancellationToken)
     {
@@ -86,23 +83,18 @@ internal sealed partial class StoreAuditor(
     /// </summary>
     private async Task CompareAsync(SiteId peer, string incarnation, long[] received)
     {
-        var began = time.GetTimestamp();
-        while (true)
+        var behind = await new Polling(time, Recording, PollInterval).UntilAsync(ReadBehindAsync, found => found is [], stop.Token);
+        if (behind is not [var first, ..]) return;
+        var evidence = $"site {peer} has event {received[first.Partition]} of partition {first.Partition}, and the store knows "
+            + $"of none after {first.Confirmed}";
+        await shard.CondemnAsync(incarnation, evidence, stop.Token);
+
+        async Task<PartitionCounts[]> ReadBehindAsync()
         {
             var own = _partitions.Where(partition => connection.Store.Stores.ShardOf(partition) == shard);
-            var behind = (await connection.Store.Counts.ReadAsync(own, stop.Token))
+            return [.. (await connection.Store.Counts.ReadAsync(own, stop.Token))
                 .Where(count => count.Incarnation == incarnation && count.Confirmed < received[count.Partition])
-                .Where(count => count.Dirty == 0 || !shard.ClaimsToLoseNothing).ToArray();
-            if (behind is not [var first, ..]) return;
-            if (time.GetElapsedTime(began) >= Recording)
-            {
-                var evidence = $"site {peer} has event {received[first.Partition]} of partition {first.Partition}, and the store knows "
-                    + $"of none after {first.Confirmed}";
-                await shard.CondemnAsync(incarnation, evidence, stop.Token);
-                return;
-            }
-
-            await Task.Delay(LookEvery, time, stop.Token);
+                .Where(count => count.Dirty == 0 || !shard.ClaimsToLoseNothing)];
         }
     }
 

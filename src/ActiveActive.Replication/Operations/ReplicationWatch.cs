@@ -41,33 +41,10 @@ internal sealed partial class ReplicationWatch(
         }
     }
 
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        using var timer = SharedTicks.Every(Period, time);
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            try
-            {
-                if (_counts.Count == 0 || time.GetElapsedTime(_counted) >= options.Value.SweepPeriod
-                    || relayAgent.Owned.Any(r => !r.Unconfirmed.IsComplete))
-                    await CountAsync(cancellationToken);
-                standIns.Tidy();
-                await Task.WhenAll(peers.All.Select(peer => ConfirmAsync(peer, cancellationToken)));
-                NoteWaiting();
-                await timer.WaitForNextTickAsync(cancellationToken);
-            }
-            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception error)
-            {
-                // If this loop ended, the figures would silently freeze.
-                LogFailed(logger, error);
-                await Task.Delay(Period, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
+    /// <summary>Goes on after any failure: if it ended, the figures would silently freeze.</summary>
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        new Periodic(Period, time) { RunsAtOnce = true, OnError = error => LogFailed(logger, error) }
+            .RunAsync(RefreshAsync, cancellationToken);
 
     /// <summary>What this silo knows.</summary>
     public SiloFigures Read()
@@ -87,6 +64,16 @@ internal sealed partial class ReplicationWatch(
             Owned = [.. relays.Select(r => r.Partition)],
             SilentGrains = silentGrains.Read(),
         };
+    }
+
+    private async Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        if (_counts.Count == 0 || time.GetElapsedTime(_counted) >= options.Value.SweepPeriod
+            || relayAgent.Owned.Any(r => !r.Unconfirmed.IsComplete))
+            await CountAsync(cancellationToken);
+        standIns.Tidy();
+        await Task.WhenAll(peers.All.Select(peer => ConfirmAsync(peer, cancellationToken)));
+        NoteWaiting();
     }
 
     private void NoteWaiting()

@@ -53,6 +53,7 @@ internal sealed partial class FarFutureRelease(
 /// Holds one small entry per parked event. Not thread-safe.</remarks>
 internal sealed class FarFutureSchedule(TimeSpan firstPause, TimeSpan longestPause)
 {
+    private readonly Backoff _retries = new(firstPause, longestPause);
     private readonly Dictionary<string, Entry> _known = new(StringComparer.Ordinal);
 
     /// <summary>Sets the parked events; forgets all others.</summary>
@@ -69,7 +70,7 @@ internal sealed class FarFutureSchedule(TimeSpan firstPause, TimeSpan longestPau
     }
 
     /// <summary>Records when an event may first be accepted; null for no automatic retry.</summary>
-    public void Learn(string id, DateTimeOffset? due) => _known[id] = new Entry(due, firstPause);
+    public void Learn(string id, DateTimeOffset? due) => _known[id] = new Entry(due, Refusals: 0);
 
     /// <summary>The events due now, most overdue first.</summary>
     public IReadOnlyList<string> Due(DateTimeOffset now, int most) =>
@@ -80,9 +81,9 @@ internal sealed class FarFutureSchedule(TimeSpan firstPause, TimeSpan longestPau
     public void Refused(string id, DateTimeOffset now)
     {
         if (!_known.TryGetValue(id, out var entry)) return;
-        var next = entry.Pause * 2 < longestPause ? entry.Pause * 2 : longestPause;
-        _known[id] = new Entry(now + entry.Pause, next);
+        var refusals = entry.Refusals + 1;
+        _known[id] = new Entry(now + _retries.After(refusals), refusals);
     }
 
-    private readonly record struct Entry(DateTimeOffset? Due, TimeSpan Pause);
+    private readonly record struct Entry(DateTimeOffset? Due, int Refusals);
 }

@@ -14,8 +14,7 @@ internal sealed partial class ShippingLane(
     int hubPartition, IReadOnlyList<PartitionRelay> relays, ReplicationMetrics metrics, Func<IAsyncStream<byte[]>> stream, StopSignal stop,
     IOptions<ReplicationOptions> options, TimeProvider time, ILogger logger) : IDisposable
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly Backoff Retries = Backoff.FromMilliseconds(50, 2_000);
 
     private readonly WakeSignal _signal = new();
     private readonly ShippingPace _pace = new(options.Value.ShipInterval, options.Value.BusyShipInterval);
@@ -34,7 +33,7 @@ internal sealed partial class ShippingLane(
     /// <summary>Ships until it is cancelled; without rests if the silo is stopping.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var pause = TimeSpan.Zero;
+        var failures = 0;
         while (!cancellationToken.IsCancellationRequested)
         {
             var underWay = new List<PartitionRelay>();
@@ -49,7 +48,7 @@ internal sealed partial class ShippingLane(
                         await Task.Delay(rest, time, cancellationToken);
                 }
 
-                pause = TimeSpan.Zero;
+                failures = 0;
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -62,8 +61,7 @@ internal sealed partial class ShippingLane(
                 metrics.ShipFailed();
                 LogNotShipped(logger, hubPartition, relays.Sum(r => r.Depth), error.Message);
                 if (error.GetBaseException() is InvalidRequestException) LearnRoom();
-                pause = pause == TimeSpan.Zero ? FirstPause : pause * 2 < LongestPause ? pause * 2 : LongestPause;
-                await Task.Delay(pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Retries.After(++failures), time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 Wake();
             }
         }

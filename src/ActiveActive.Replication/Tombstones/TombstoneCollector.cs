@@ -18,12 +18,12 @@ internal sealed partial class TombstoneCollector(
     TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
     /// <summary>What a tombstone takes in a request or an answer, beside its name.</summary>
     private const int TombstoneBytes = 256;
 
-    private TimeSpan _pause = TimeSpan.Zero;
+    private readonly Backoff _retries = new(options.Value.SweepPeriod, TimeSpan.FromMinutes(1));
+    private int _failures;
     private long _failed;
 
     /// <summary>Starts collecting and returns at once. When a site or store is down, it retries with backoff.</summary>
@@ -35,7 +35,7 @@ internal sealed partial class TombstoneCollector(
 
     private async Task RunAsync(CancellationToken cancellationToken)
     {
-        if (_pause > TimeSpan.Zero && time.GetElapsedTime(_failed) < _pause) return;
+        if (_failures > 0 && time.GetElapsedTime(_failed) < _retries.After(_failures)) return;
         try
         {
             var (incarnation, isMoreDue) = (connection.Store.IncarnationOf(partition), true);
@@ -53,12 +53,12 @@ internal sealed partial class TombstoneCollector(
                 if (isMoreDue) await tombstones.TellAsync(partition, incarnation, cancellationToken);
             }
 
-            _pause = TimeSpan.Zero;
+            _failures = 0;
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
             _failed = time.GetTimestamp();
-            _pause = _pause == TimeSpan.Zero ? options.Value.SweepPeriod : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+            _failures++;
             LogNotCollected(logger, partition, error.Message);
         }
     }

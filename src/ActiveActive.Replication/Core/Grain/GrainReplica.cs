@@ -306,7 +306,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
                     // A few refusals may be a broken connection or a brief outage; silence is more serious.
                     if (_attempts > PatientAttempts || took > _limits.SettlePause) SendAway(error);
                     _phase = Phase.SettleRead;
-                    return _limits.SettlePause * (1 << Math.Min(_attempts - 1, 4));
+                    return new Backoff(_limits.SettlePause, 16 * _limits.SettlePause).After(_attempts);
                 }
 
                 GiveUp(error);
