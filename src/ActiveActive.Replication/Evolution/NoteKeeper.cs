@@ -26,15 +26,16 @@ internal sealed partial class NoteKeeper(
         if (await TryExchangeAsync(cancellationToken) || !_seen.IsEmpty) await CompareAsync(kinds, cancellationToken);
     }
 
-    public async Task RunAsync(StateKinds kinds, CancellationToken stopping)
+    public Task RunAsync(StateKinds kinds, CancellationToken stopping)
     {
-        using var timer = SharedTicks.Every(Period, time);
-        for (var looked = time.GetTimestamp(); await timer.WaitForNextTickAsync(stopping);)
+        var exchangedAt = time.GetTimestamp();
+        return new Periodic(Period, time).RunAsync(async _ =>
         {
-            if (!_isDue && time.GetElapsedTime(looked) < LookEvery) continue;
-            (_isDue, looked) = (false, time.GetTimestamp());
+            if (!_isDue && time.GetElapsedTime(exchangedAt) < LookEvery) return;
+            _isDue = false;
+            exchangedAt = time.GetTimestamp();
             if (await TryExchangeAsync(stopping) && !kinds.AreKnown) await TryAsync(() => CompareAsync(kinds, stopping));
-        }
+        }, stopping);
     }
 
     public Task<bool> TryExchangeAsync(CancellationToken cancellationToken) => TryAsync(async () =>
