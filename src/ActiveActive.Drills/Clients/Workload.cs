@@ -1,6 +1,5 @@
 using System.Globalization;
 using ActiveActive.Drills.Histories;
-using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.Drills.Clients;
 
@@ -39,6 +38,12 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
     /// <summary>What clients of replicated state observed.</summary>
     public ReplicatedRecorder Replicated { get; } = new(time);
 
+    /// <summary>Accounts for clients of transactions, which are started only where those are served.</summary>
+    public RegisterBank Bank { get; } = new($"{prefix}m");
+
+    /// <summary>The clients of the outbox.</summary>
+    public EventPublishers Events { get; init; } = new($"{prefix}e", time);
+
     /// <summary>Starts one client of strong state and one of replicated state.</summary>
     /// <param name="name">Makes their names, from <c>s</c> for the first and <c>r</c> for the second.</param>
     /// <param name="caller">Makes their calls.</param>
@@ -63,7 +68,7 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
         ];
     }
 
-    /// <summary>Starts pairs in every site. Every second pair writes replicated state in its own site only.</summary>
+    /// <summary>Starts pairs and a publisher in every site. Every second pair writes replicated state in its own site only.</summary>
     /// <param name="sites">The sites, each with the turns of its clients.</param>
     /// <param name="pairs">How many in each site.</param>
     /// <param name="callerAt">Returns the caller for a pair in a site.</param>
@@ -76,40 +81,19 @@ internal sealed class Workload(string prefix, int registers, int sets, int count
     {
         var clients = new List<Task>();
         foreach (var (index, (site, turns)) in sites.Index())
+        {
             foreach (var n in Enumerable.Range(0, pairs))
                 clients.AddRange(StartPair(
                     kind => $"{site}-{kind}{n}", callerAt(site), unchecked((seed * 1000) + (index * 100) + n), turns,
                     staysHome: n % 2 == 0, stop, abort));
+            clients.Add(Events.RunAsync(AttemptsOf(callerAt(site), unchecked((seed * 1000) + 600 + index)), stop, abort));
+        }
+
         return [.. clients];
     }
 
-    /// <summary>Runs clients while something is done to the installation, and stops them whatever happens.</summary>
-    /// <param name="start">Starts the clients; they stop on the token.</param>
-    /// <param name="act">What is done meanwhile; receives the number of clients.</param>
-    /// <param name="abort">Ends the run.</param>
-    public static async Task<T> DuringAsync<T>(Func<CancellationToken, Task[]> start, Func<int, Task<T>> act, CancellationToken abort)
-    {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(abort);
-        var clients = start(stop.Token);
-        T result;
-        try
-        {
-            result = await act(clients.Length);
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await Task.WhenAll(clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        // A failed client is a bug in this program: its history would be worthless.
-        await Task.WhenAll(clients);
-        return result;
-    }
-
-    /// <summary>The history so far, as a run that can be judged.</summary>
-    public RecordedRun ToRun(RunHeader header, IReadOnlyList<SiteState> states, IReadOnlyList<RecordedFault> faults) =>
-        new(header, Strong.Operations, Replicated.Operations, states, faults);
+    /// <summary>The attempts of one more client, at the pace of this load.</summary>
+    public Attempts AttemptsOf(TestCaller caller, int seed) => new(caller, new Pace(new Random(seed), time, busyFor), time);
 }
 
 /// <summary>

@@ -8,29 +8,17 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// Clients of another application in the world's silos, whose routes mirror the gateways' test endpoints. They call their site's silos,
 /// suffer the same faults as the shop's clients, and leave their own record, which is checked against the same guarantees.
 /// </summary>
-internal sealed class ApplicationClients
+/// <param name="http">The connections.</param>
+/// <param name="silos">The silos of the world.</param>
+/// <param name="path">The application's path under each silo's address.</param>
+/// <param name="options">Run options.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ApplicationClients(
+    HttpClient http, IReadOnlyList<WorldProcess> silos, string path, ChaosOptions options, TimeProvider time)
 {
-    private const int Registers = 4;
-    private const int Sets = 3;
-    private const int Counters = 2;
-    private readonly Workload _load;
-    private readonly Dictionary<string, TestCaller> _callers;
-    private readonly ChaosOptions _options;
-    private readonly TimeProvider _time;
-
-    /// <summary>Creates the clients, not yet started.</summary>
-    /// <param name="http">The connections.</param>
-    /// <param name="silos">The silos of the world.</param>
-    /// <param name="path">The application's path under each silo's address.</param>
-    /// <param name="options">Run options.</param>
-    /// <param name="time">The clock.</param>
-    public ApplicationClients(HttpClient http, IReadOnlyList<WorldProcess> silos, string path, ChaosOptions options, TimeProvider time)
-    {
-        _load = new Workload($"{options.KeyPrefix}p", Registers, Sets, Counters, options.Length, time);
-        _callers = silos.GroupBy(silo => silo.Site).ToDictionary(
-            site => site.Key, site => new TestCaller(http, [.. site.Select(silo => silo.OperationsUrl + path)], site.Key, time));
-        (_options, _time) = (options, time);
-    }
+    private readonly Workload _load = new($"{options.KeyPrefix}p", registers: 4, sets: 3, counters: 2, options.Length, time);
+    private readonly Dictionary<string, TestCaller> _callers = silos.GroupBy(silo => silo.Site).ToDictionary(
+        site => site.Key, site => new TestCaller(http, [.. site.Select(silo => silo.OperationsUrl + path)], site.Key, time));
 
     /// <summary>Two for each site.</summary>
     public int Count => 2 * _callers.Count;
@@ -41,7 +29,7 @@ internal sealed class ApplicationClients
     /// <param name="abort">Ends the run.</param>
     public IEnumerable<Task> Start(IReadOnlyDictionary<string, SemaphoreSlim> turns, CancellationToken stop, CancellationToken abort) =>
         _callers.SelectMany((at, index) => _load.StartPair(
-            kind => $"{at.Key}-p{kind}", at.Value, unchecked((_options.Seed * 1000) + 900 + index), turns[at.Key], staysHome: true, stop,
+            kind => $"{at.Key}-p{kind}", at.Value, unchecked((options.Seed * 1000) + 900 + index), turns[at.Key], staysHome: true, stop,
             abort));
 
     /// <summary>Reads the final state once the system is at rest.</summary>
@@ -50,11 +38,9 @@ internal sealed class ApplicationClients
     /// <param name="cancellationToken">Ends the run.</param>
     public async Task<RecordedRun> SettleAsync(RecordedRun run, AdminClient admin, CancellationToken cancellationToken)
     {
-        var reader = new FinalReader(admin, _callers, [], TimeSpan.Zero, _time);
-        var (unshipped, states, after, _) =
-            await reader.SettleAsync(_load.Replicated.Operations, _options.SettleWithin, cancellationToken);
-        await reader.ReadRegistersAsync(_load.Strong, _options.SettleWithin, cancellationToken);
-        var header = run.Header with { Unshipped = unshipped, ConvergedAfterSeconds = after?.TotalSeconds, Silos = null, HeldUp = null };
-        return _load.ToRun(header, states, run.Faults);
+        var own = await new FinalReader(admin, _callers, [], TimeSpan.Zero, options.SettleWithin, time)
+            .SettleAsync(run.Header with { HeldUp = null }, _load.Strong, _load.Replicated.Operations, cancellationToken);
+        // Without silos to ask, there is nothing to compare the answers with.
+        return own with { Faults = run.Faults, Answers = [] };
     }
 }

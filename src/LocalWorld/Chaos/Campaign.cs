@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Drills.Plans;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Launch;
 
@@ -15,8 +16,6 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// <param name="time">The clock.</param>
 internal sealed class Campaign(RunningWorld world, ChaosOptions options, string folder, ChaosVoice voice, TimeProvider time)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-
     /// <summary>Runs the seeds. Stops if the world does not recover: later seeds would prove nothing.</summary>
     /// <param name="runs">How many.</param>
     /// <param name="keepsAll">Whether to also keep the histories of passing seeds.</param>
@@ -61,8 +60,8 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
         var told = new ChaosVoice(details, json: false, time);
         try
         {
-            await UntilNothingMissingAsync(own, told, cancellationToken);
-            using var chaos = new ChaosRun(world, own, told, time);
+            await using var chaos = new ChaosRun(world, own, told, time);
+            await chaos.UntilNothingMissingAsync(cancellationToken);
             var run = await chaos.RunAsync(cancellationToken);
             var problems = judge(run, told);
             var isKept = keepsAll || problems.Count > 0;
@@ -73,7 +72,7 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
                 History = isKept ? name : null, Again = again
             };
         }
-        catch (WorldException error)
+        catch (Exception error) when (error is WorldException or StepFailedException)
         {
             return new SeedResult
             {
@@ -81,18 +80,6 @@ internal sealed class Campaign(RunningWorld world, ChaosOptions options, string 
                 Again = again
             };
         }
-    }
-
-    /// <summary>
-    /// Data the previous seed erased from one store may still exist only in the other: a fault there would be a double loss.
-    /// </summary>
-    private async Task UntilNothingMissingAsync(ChaosOptions own, ChaosVoice told, CancellationToken cancellationToken)
-    {
-        var polling = new Polling(time, own.SettleWithin, Pause);
-        var losses = new StoreLoss(world.Clients.Admin, world.Plan.Sites.ToDictionary(s => s.Site, _ => new SemaphoreSlim(0)), 0, time);
-        if (await polling.WhileAsync(() => losses.MissingAsync(cancellationToken), cancellationToken) is { } missing)
-            throw new WorldException($"{own.SettleWithin.TotalSeconds:0} s after the previous seed, {missing}.");
-        told.Say($"nothing is missing {polling.Elapsed.TotalSeconds:0.0} s after the previous seed");
     }
 }
 

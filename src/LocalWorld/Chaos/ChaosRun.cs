@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActiveActive.Drills.Nemesis;
+using ActiveActive.Drills.Plans;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;
@@ -7,17 +8,17 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Chaos;
 
 /// <summary>One run on a healthy world: clients in both sites, a nemesis, healing and settling, all recorded.</summary>
-internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVoice voice, TimeProvider time) : IDisposable
+internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVoice voice, TimeProvider time) : IAsyncDisposable
 {
     private const int Registers = 12;
     private const int Sets = 8;
     private const int Counters = 4;
     private const string MaxMemoryAge = "Replication:MaxMemoryAge";
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long silos trust grain memory by default.</summary>
     private static readonly TimeSpan DefaultMemoryAge = TimeSpan.FromSeconds(5);
 
+    private readonly PlanRunner _runner = new(time, options.SettleWithin, interval: TimeSpan.FromMilliseconds(250));
     private readonly ControlClient _control = new(world.Plan.ControlUrl, () => world.Key.Text, world.Clients.Http.Timeout);
     private readonly WorldClients _clients = world.Clients;
     private readonly Workload _load = new(options.KeyPrefix, Registers, Sets, Counters, options.Length, time)
@@ -27,35 +28,65 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
 
     private readonly Dictionary<string, SemaphoreSlim> _turns = world.Plan.Sites.ToDictionary(
         site => site.Site, _ => new SemaphoreSlim(options.Clients));
-    private readonly EventPublishers _events = new($"{options.KeyPrefix}e", time);
     private readonly long _repeatedBefore = world.EventsRepeated;
     private readonly TimeSpan _memoryAge = world.Plan.Options.SiloSettings.TryGetValue(MaxMemoryAge, out var age)
         ? TimeSpan.Parse(age, CultureInfo.InvariantCulture) : DefaultMemoryAge;
     private IReadOnlyList<SiloCaller> _silos = [];
     private ApplicationClients? _application;
 
+    private StoreLoss Losses => new(_clients.Admin, _turns, options.Clients, time);
+
+    /// <summary>
+    /// Waits for what the previous seed erased from one store. While that exists only in the other, a fault there would be a double loss.
+    /// </summary>
+    /// <exception cref="StepFailedException">Something is still missing.</exception>
+    public async Task UntilNothingMissingAsync(CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        await _runner.UntilAsync(
+            "nothing to be missing after the previous seed", () => Losses.MissingAsync(cancellationToken), cancellationToken);
+        voice.Say($"nothing is missing {time.GetElapsedTime(began).TotalSeconds:0.0} s after the previous seed");
+    }
+
     /// <summary>Executes the run.</summary>
-    /// <exception cref="WorldException">The world did not recover in time.</exception>
+    /// <exception cref="WorldException">The world does not support it.</exception>
+    /// <exception cref="StepFailedException">The world did not recover in time.</exception>
     public async Task<RecordedRun> RunAsync(CancellationToken cancellationToken)
     {
         var document = await _control.GetWorldAsync(cancellationToken);
         _silos = [.. document.Silos.Select(silo => new SiloCaller(_clients.Http, world.Key.Text, silo))];
         _application = options.Application is { } path ? new ApplicationClients(_clients.Http, document.Silos, path, options, time) : null;
         var schedule = FaultSchedule.Draw(options.Seed, options.Length, Nemesis.TargetsOf(document), Areas());
-        var transactions = new TransactionClients(_clients, options, time);
+        var transactions = new TransactionClients(_clients, _load, options, time);
         await transactions.OpenAsync(mayLack: !RunsOwnPrograms(world), voice, cancellationToken);
         voice.Begin(options, schedule, (((2 * options.Clients) + 1) * _turns.Count) + transactions.Count + (_application?.Count ?? 0));
         var began = time.GetTimestamp();
-        var (faults, whole) = await Workload.DuringAsync(
-            stop => [.. StartClients(stop, cancellationToken), transactions.RunAsync(stop, cancellationToken)],
-            _ => BreakAndHealAsync(schedule, cancellationToken), cancellationToken);
-        var stopped = time.GetTimestamp();
+        _runner.StartLoad((stop, abort) => [.. StartClients(stop, abort), transactions.RunAsync(stop, abort)]);
+        var faults = await new Nemesis(_control, Losses, schedule, voice, time).RunAsync(options.Length, cancellationToken);
+        var whole = await HealAsync(cancellationToken);
+        await _runner.StopLoadAsync(cancellationToken);
+        var header = new RunHeader
+        {
+            Seed = options.Seed,
+            Seconds = options.Length.TotalSeconds,
+            Profile = world.Plan.Options.Profile,
+            Sites = [.. _clients.Addresses.Sites],
+            BeganAt = began,
+            StoppedAt = time.GetTimestamp(),
+            UnitsPerSecond = time.TimestampFrequency,
+            WholeAfterSeconds = whole.TotalSeconds,
+            MaxMemoryAgeSeconds = _memoryAge.TotalSeconds,
+        };
         voice.Say("clients have ended; every process is back. Waiting for the sites to agree");
-        return await transactions.SettleAsync(await SettleAsync(began, stopped, whole, faults, cancellationToken), cancellationToken);
+        return await transactions.SettleAsync(await SettleAsync(header, faults, cancellationToken), cancellationToken);
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _control.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _runner.DisposeAsync();
+        _control.Dispose();
+    }
 
     private static bool RunsOwnPrograms(RunningWorld world) => world.Plan.Options is { SiloProgram: null, GatewayProgram: null };
 
@@ -70,50 +101,27 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         return [.. Enum.GetValues<FaultArea>().Where(area => area != FaultArea.Disorder)];
     }
 
-    /// <returns>The faults, and the time from healing them until the world was whole.</returns>
-    private async Task<(IReadOnlyList<RecordedFault> Faults, TimeSpan Whole)> BreakAndHealAsync(
-        IReadOnlyList<PlannedFault> schedule, CancellationToken cancellationToken)
-    {
-        var losses = new StoreLoss(_clients.Admin, _turns, options.Clients, time);
-        var faults = await new Nemesis(_control, losses, schedule, voice, time).RunAsync(options.Length, cancellationToken);
-        voice.Say("healing everything");
-        var healed = time.GetTimestamp();
-        await _control.HealAsync(cancellationToken);
-        await UntilWholeAsync(healed, cancellationToken);
-        return (faults, time.GetElapsedTime(healed));
-    }
-
-    private async Task<RecordedRun> SettleAsync(
-        long began, long stopped, TimeSpan whole, IReadOnlyList<RecordedFault> faults, CancellationToken cancellationToken)
+    private async Task<RecordedRun> SettleAsync(RunHeader header, IReadOnlyList<RecordedFault> faults, CancellationToken cancellationToken)
     {
         var callers = _clients.Callers();
-        var reader = new FinalReader(_clients.Admin, callers, _silos, _memoryAge, time);
-        var (_, _, agreed) = await reader.AgreeAsync(_load.Replicated.Operations, options.SettleWithin, cancellationToken);
+        var reader = new FinalReader(_clients.Admin, callers, _silos, _memoryAge, options.SettleWithin, time);
+        var (_, _, agreed) = await reader.AgreeAsync(_load.Replicated.Operations, cancellationToken);
         var heldUp = agreed is null ? null
             : await new UnfitGrains(_control, callers, _load.Replicated, options.KeyPrefix, time)
                 .RunAsync(options.Seed, cancellationToken);
-        var (unshipped, states, after, answers) =
-            await reader.SettleAsync(_load.Replicated.Operations, options.SettleWithin, cancellationToken);
-        await reader.ReadRegistersAsync(_load.Strong, options.SettleWithin, cancellationToken);
-        var header = new RunHeader
+        var run = await reader.SettleAsync(header, _load.Strong, _load.Replicated.Operations, cancellationToken);
+        run = run with
         {
-            Seed = options.Seed,
-            Seconds = options.Length.TotalSeconds,
-            Profile = world.Plan.Options.Profile,
-            Sites = [.. _clients.Addresses.Sites],
-            BeganAt = began,
-            StoppedAt = stopped,
-            UnitsPerSecond = time.TimestampFrequency,
-            WholeAfterSeconds = whole.TotalSeconds,
-            ConvergedAfterSeconds = after is null ? null : agreed?.TotalSeconds,
-            EventsRepeated = world.EventsRepeated - _repeatedBefore,
-            Silos = [.. _silos.Select(s => s.Name)],
-            Unshipped = unshipped,
-            HeldUp = heldUp,
-            MaxMemoryAgeSeconds = _memoryAge.TotalSeconds,
+            Header = run.Header with
+            {
+                // The sites must agree both times; the figure is that of the first, which followed the faults.
+                ConvergedAfterSeconds = run.Header.ConvergedAfterSeconds is null ? null : agreed?.TotalSeconds,
+                EventsRepeated = world.EventsRepeated - _repeatedBefore,
+                HeldUp = heldUp,
+            },
+            Faults = faults,
+            Publishers = await _load.Events.SettleAsync(options.SettleWithin, reader: null, cancellationToken),
         };
-        var publishers = await _events.SettleAsync(options.SettleWithin, reader: null, cancellationToken);
-        var run = _load.ToRun(header, states, faults) with { Answers = answers, Publishers = publishers };
         return _application is null
             ? run : run with { Application = await _application.SettleAsync(run, _clients.Admin, cancellationToken) };
     }
@@ -125,29 +133,20 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
         .. _silos.Select((silo, index) => new SiloReader(
             silo, _load.Replicated, _load.Sets, _load.Counters,
             new Pace(new Random(unchecked((options.Seed * 1000) + 500 + index)), time, options.Length)).RunAsync(stop)),
-        .. from site in _clients.Addresses.Sites.Index()
-           let pace = new Pace(new Random(unchecked((options.Seed * 1000) + 600 + site.Index)), time, options.Length)
-           select _events.RunAsync(new Attempts(_clients.CallerAt(site.Item), pace, time), stop, abort),
         .. _application?.Start(_turns, stop, abort) ?? [],
     ];
 
-    private async Task UntilWholeAsync(long healed, CancellationToken cancellationToken)
+    /// <returns>The time from healing until the world was whole.</returns>
+    private async Task<TimeSpan> HealAsync(CancellationToken cancellationToken)
     {
-        var awaited = "";
-        while (true)
-        {
-            var document = await _control.GetWorldAsync(cancellationToken);
-            var missing = Nemesis.Processes(document).Where(p => p.Status != WorldStatus.Up).Select(p => $"{p.Name} is {p.Status}")
-                .ToArray();
-            if (missing.Length == 0) break;
-            if (string.Join(", ", missing) is var now && now != awaited)
-                voice.Say($"{time.GetElapsedTime(healed).TotalSeconds:0.0} s after healing {awaited = now}");
-            if (time.GetElapsedTime(healed) > options.SettleWithin)
-                throw new WorldException(
-                    $"the world is not whole again {options.SettleWithin.TotalSeconds:0} s after healing (seed {options.Seed}): "
-                    + $"{string.Join(", ", missing)}.");
-            await Task.Delay(Pause, time, cancellationToken);
-        }
+        voice.Say("healing everything");
+        var healed = time.GetTimestamp();
+        await _control.HealAsync(cancellationToken);
+        await _runner.UntilAsync(
+            $"the world to be whole after healing (seed {options.Seed})",
+            async () => Nemesis.NotUp(await _control.GetWorldAsync(cancellationToken)), cancellationToken,
+            options.SettleWithin - time.GetElapsedTime(healed),
+            (_, missing) => voice.Say($"{time.GetElapsedTime(healed).TotalSeconds:0.0} s after healing {missing}"));
 
         var trouble = "";
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -160,10 +159,11 @@ internal sealed class ChaosRun(RunningWorld world, ChaosOptions options, ChaosVo
                     if (Interlocked.Exchange(ref trouble, reason) != reason) voice.Say($"waiting for {reason}");
                 },
                 deadline.Token);
+            return time.GetElapsedTime(healed);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new WorldException(
+            throw new StepFailedException(
                 $"not every site answers {options.SettleWithin.TotalSeconds:0} s after healing (seed {options.Seed}): {trouble}.");
         }
     }

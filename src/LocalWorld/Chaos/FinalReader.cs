@@ -3,6 +3,7 @@ using ActiveActive.Client.Admin;
 using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Pacing;
+using ActiveActive.Drills.Runs;
 
 namespace ActiveActive.LocalWorld.Chaos;
 
@@ -11,20 +12,21 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// <param name="callers">The gateway caller for each site.</param>
 /// <param name="silos">A caller per silo; none if each caller represents its site and there is no other source.</param>
 /// <param name="memoryAge">How long sites trust the memory of their grains.</param>
+/// <param name="timeout">Of each wait.</param>
 /// <param name="time">The clock.</param>
 internal sealed class FinalReader(
     AdminClient admin, IReadOnlyDictionary<string, TestCaller> callers, IReadOnlyList<SiloCaller> silos, TimeSpan memoryAge,
-    TimeProvider time)
+    TimeSpan timeout, TimeProvider time)
 {
     private const int AtOnce = 16;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Waits until the sites agree, then asks gateways and silos.</summary>
-    /// <returns>As <see cref="AgreeAsync"/>, with what the sites hold as their own gateways show it, and all answers.</returns>
-    public async Task<(string? Unshipped, IReadOnlyList<SiteState> States, TimeSpan? After, IReadOnlyList<SiteAnswer> Answers)> SettleAsync(
-        IReadOnlyList<ReplicatedOperation> history, TimeSpan within, CancellationToken cancellationToken)
+    /// <summary>Waits until the sites agree, asks gateways and silos, and reads every register through every site.</summary>
+    /// <returns>The histories as a run without faults. Its header also says whether and when the sites agreed.</returns>
+    public async Task<RecordedRun> SettleAsync(
+        RunHeader header, HistoryRecorder strong, IReadOnlyList<ReplicatedOperation> history, CancellationToken cancellationToken)
     {
-        var (unshipped, stored, after) = await AgreeAsync(history, within, cancellationToken);
+        var (unshipped, stored, after) = await AgreeAsync(history, cancellationToken);
         var reads = history.Select(o => new ReplicatedOperation
         {
             Client = "", Site = "", Key = o.Key,
@@ -32,17 +34,27 @@ internal sealed class FinalReader(
             ? ReplicatedAction.ReadNumber : ReplicatedAction.ReadSet,
             Outcome = RecordedOutcome.Unknown, InvokedAt = 0, ReturnedAt = 0,
         }).DistinctBy(o => o.Key).ToArray();
-        var answers = await AnswersAsync(reads, within, cancellationToken);
-        return (unshipped, [.. stored.Select(state => WithAnswers(state, answers))], after, answers);
+        var answers = await AnswersAsync(reads, cancellationToken);
+        await StrongClient.ReadAllAsync(strong, callers, AtOnce, new Polling(time, timeout, Pause), cancellationToken);
+        header = header with
+        {
+            Unshipped = unshipped,
+            ConvergedAfterSeconds = after?.TotalSeconds,
+            Silos = silos.Count == 0 ? null : [.. silos.Select(silo => silo.Name)],
+        };
+        return new RecordedRun(header, strong.Operations, history, [.. stored.Select(state => WithAnswers(state, answers))], [])
+        {
+            Answers = answers,
+        };
     }
 
     /// <summary>Waits until nothing is left to be shipped and the stores hold the same.</summary>
     /// <returns>What was not shipped in time (null: nothing), what the stores hold, and how long they took to converge (null if they did
     /// not).</returns>
     public async Task<(string? Unshipped, IReadOnlyList<SiteState> Stored, TimeSpan? After)> AgreeAsync(
-        IReadOnlyList<ReplicatedOperation> history, TimeSpan within, CancellationToken cancellationToken)
+        IReadOnlyList<ReplicatedOperation> history, CancellationToken cancellationToken)
     {
-        var polling = new Polling(time, within, Pause);
+        var polling = new Polling(time, timeout, Pause);
         var unshipped = await polling.WhileAsync(() => UnshippedAsync(cancellationToken), cancellationToken);
         var keys = history.Select(o => o.Key).ToHashSet(StringComparer.Ordinal);
         var stored = await polling.UntilAsync(
@@ -52,10 +64,6 @@ internal sealed class FinalReader(
 
         static bool AreSame(SiteState[] states) => states.Skip(1).All(s => StatesIdentical.Check(states[0], s).Count == 0);
     }
-
-    /// <summary>Reads every register through every site, as operations of the history.</summary>
-    public Task ReadRegistersAsync(HistoryRecorder recorder, TimeSpan within, CancellationToken cancellationToken) =>
-        StrongClient.ReadAllAsync(recorder, callers, AtOnce, new Polling(time, within, Pause), cancellationToken);
 
     /// <summary>What is still to be shipped, or why that is not known; null when nothing is.</summary>
     private async Task<string?> UnshippedAsync(CancellationToken cancellationToken)
@@ -99,10 +107,9 @@ internal sealed class FinalReader(
     /// Polls all sources until they match the stores, or until a mismatch is no longer allowed: the stores have been unchanged for longer
     /// than memory is trusted.
     /// </summary>
-    private async Task<IReadOnlyList<SiteAnswer>> AnswersAsync(
-        IReadOnlyList<ReplicatedOperation> reads, TimeSpan within, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<SiteAnswer>> AnswersAsync(ReplicatedOperation[] reads, CancellationToken cancellationToken)
     {
-        var quiet = new Polling(time, within, Pause);
+        var quiet = new Polling(time, timeout, Pause);
         while (true)
         {
             var trusted = quiet.Elapsed <= memoryAge;

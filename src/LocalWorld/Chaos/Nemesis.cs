@@ -46,8 +46,14 @@ internal sealed class Nemesis(
         return made;
     }
 
-    /// <summary>All processes of a world.</summary>
-    public static IEnumerable<WorldProcess> Processes(WorldDocument world) =>
+    /// <summary>The processes that are not up; null if all are.</summary>
+    public static string? NotUp(WorldDocument world)
+    {
+        string[] missing = [.. Processes(world).Where(p => p.Status != WorldStatus.Up).Select(p => $"{p.Name} is {p.Status}")];
+        return missing is [] ? null : string.Join(", ", missing);
+    }
+
+    private static IEnumerable<WorldProcess> Processes(WorldDocument world) =>
         [.. world.Silos, .. world.Gateways, .. world.Arbiters, .. world.Stores, .. world.Hubs];
 
     private async Task<RecordedFault> MakeAsync(NemesisOrder order, CancellationToken cancellationToken)

@@ -9,9 +9,10 @@ namespace ActiveActive.LocalWorld.Chaos;
 /// audits them, and one sends store credit. They share few keys, so even these few clients contend.
 /// </summary>
 /// <param name="world">Makes their callers.</param>
+/// <param name="load">Has the registers that serve as accounts.</param>
 /// <param name="options">Run options.</param>
 /// <param name="time">The clock.</param>
-internal sealed class TransactionClients(WorldClients world, ChaosOptions options, TimeProvider time)
+internal sealed class TransactionClients(WorldClients world, Workload load, ChaosOptions options, TimeProvider time)
 {
     private const int Registers = 5;
 
@@ -38,8 +39,8 @@ internal sealed class TransactionClients(WorldClients world, ChaosOptions option
     public async Task OpenAsync(bool mayLack, ChaosVoice voice, CancellationToken abort)
     {
         var (site, within) = (world.Addresses.Sites.First(), mayLack ? Patience : options.SettleWithin);
-        var (registers, credit) = (new RegisterBank($"{options.KeyPrefix}m"), new CreditBank($"{options.KeyPrefix}k"));
-        _registers = IsServed("transactions over registers", await registers.OpenAsync(At(site), within, abort)) ? registers : null;
+        var credit = new CreditBank($"{options.KeyPrefix}k");
+        _registers = IsServed("transactions over registers", await load.Bank.OpenAsync(At(site), within, abort)) ? load.Bank : null;
         _credit = IsServed("transfers of store credit", await credit.OpenAsync(At(site), within, abort)) ? credit : null;
 
         bool IsServed(string what, GatewayReply answer)
@@ -113,6 +114,5 @@ internal sealed class TransactionClients(WorldClients world, ChaosOptions option
         return _clients[^1];
     }
 
-    private Attempts At(string site) => new(
-        world.CallerAt(site), new Pace(new Random(unchecked((options.Seed * 1000) + 700 + _paces++)), time, options.Length), time);
+    private Attempts At(string site) => load.AttemptsOf(world.CallerAt(site), unchecked((options.Seed * 1000) + 700 + _paces++));
 }

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Nemesis;
+using ActiveActive.Drills.Plans;
 using ActiveActive.Drills.Runs;
 using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Launch;
@@ -10,13 +10,14 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.CityLoss;
 
 /// <summary>The "city is lost" drill, with the commands that an operator would type (S22 to S24, O6).</summary>
-internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voice, TimeProvider time)
+internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voice, TimeProvider time) : IAsyncDisposable
 {
     private const int Chains = 4;
     private const string Witness = "city-promoted";
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan SettleWithin = TimeSpan.FromMinutes(5);
 
+    private readonly PlanRunner _runner = new(time, SettleWithin, Pause);
     private readonly string _far = world.Plan.FarSite!;
     private readonly string[] _city = [.. world.Plan.Sites.Select(site => site.Site).Where(site => site != world.Plan.FarSite)];
     private readonly WriteChain[] _chains = [.. Enumerable.Range(0, Chains).Select(number => new WriteChain($"city-{number}"))];
@@ -26,17 +27,19 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
     /// <param name="length">How long callers write before the city is lost.</param>
     /// <param name="lostFile">Where the lost writes are to be listed.</param>
     /// <param name="abort">Ends it.</param>
-    /// <exception cref="WorldException">A step has failed.</exception>
+    /// <exception cref="StepFailedException">A step has failed.</exception>
     public async Task<IReadOnlyList<CheckVerdict>> RunAsync(TimeSpan length, string lostFile, CancellationToken abort)
     {
         using var control = new ControlClient(world.Plan.ControlUrl, () => world.Key.Text, world.Clients.Http.Timeout);
-        var lostAt = await Workload.DuringAsync(stop => StartCallers(stop, abort), _ => LoseCityAsync(control, length, abort), abort);
+        _runner.StartLoad(StartCallers);
+        var lostAt = await LoseCityAsync(control, length, abort);
+        await _runner.StopLoadAsync(abort);
         var announced = (DateTimeOffset)JsonNode.Parse(await OperatorRun.FarAsync(world.Plan, ["promote", _far], abort))!["completeUntil"]!;
-        voice.Say(Text($"announced: writes of the city's last {(lostAt - announced).TotalSeconds:0.00} s may be lost"));
+        voice.Say($"announced: writes of the city's last {(lostAt - announced).TotalSeconds:0.00} s may be lost");
         var began = time.GetTimestamp();
         await OperatorRun.FarAsync(world.Plan, ["promote", _far, "--city-is-stopped", "--reason", "drill"], abort);
         await AskAsync(_far, Setting(Witness, 1), abort);
-        voice.Say(Text($"site {_far} acknowledged a strong write {time.GetElapsedTime(began).TotalSeconds:0.0} s after the command began"));
+        voice.Say($"site {_far} acknowledged a strong write {time.GetElapsedTime(began).TotalSeconds:0.0} s after the command began");
         var (kept, balances) = await ReadAsync(_far, abort);
         var lost = _chains.Zip(kept, (chain, values) => Math.Max(0, chain.Acknowledged - WriteChain.Kept(values))).Sum();
         voice.Say($"{lost} of {_chains.Sum(chain => chain.Acknowledged)} acknowledged writes were lost, beside {_transfers} transfers");
@@ -62,7 +65,8 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
         ];
     }
 
-    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     private static GatewayCall Setting(string register, long value) =>
         GatewayCall.Write(HttpMethod.Put, StrongClient.PathOf(register), new JsonObject { ["value"] = value }, $"{register}-{value}");
@@ -78,7 +82,7 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
         await LeaveFarSiteBehindAsync(control, abort);
         var refusals = await Task.WhenAll(_city.Select(site => control.InjectAsync(
             new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = 600 }, abort)));
-        if (refusals.OfType<string>().FirstOrDefault() is { } why) throw new WorldException($"the city could not be killed: {why}");
+        if (refusals.OfType<string>().FirstOrDefault() is { } why) throw new StepFailedException($"the city could not be killed: {why}");
         voice.Say($"the city is lost: {string.Join(" and ", _city)}, with their members of the arbiter");
         return time.GetUtcNow();
     }
@@ -89,26 +93,24 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
         foreach (var site in _city)
             if (await control.InjectAsync(
                 new FaultRequest { Kind = FaultKinds.Cut, Target = $"link:{site}-{_far}", DurationSeconds = 600 }, abort) is { } why)
-                throw new WorldException($"site {_far} could not be cut off: {why}");
+                throw new StepFailedException($"site {_far} could not be cut off: {why}");
         var before = _chains.Select(chain => chain.Acknowledged).ToArray();
-        await new Polling(time, SettleWithin, Pause).WhileAsync(
-            () => Task.FromResult(_chains.Zip(before).All(chain => chain.First.Acknowledged > chain.Second + 1) ? null : "writes"), abort);
+        await new Polling(time, SettleWithin, Pause).UntilAsync(
+            () => _chains.Zip(before).All(chain => chain.First.Acknowledged > chain.Second + 1), abort);
     }
 
     private async Task ReturnAsync(ControlClient control, string lostFile, CancellationToken abort)
     {
         await control.HealAsync(abort);
-        var down = await new Polling(time, SettleWithin, Pause).WhileAsync(
-            async () => Nemesis.Processes(await control.GetWorldAsync(abort)).FirstOrDefault(p => p.Status != WorldStatus.Up)?.Name, abort);
-        if (down is not null) throw new WorldException($"{down} has not come back.");
+        await _runner.UntilAsync("the city to come back", async () => Nemesis.NotUp(await control.GetWorldAsync(abort)), abort);
         // A silo of the city must forward this, not answer it from the old history.
         if ((long?)(await AskAsync(_city[0], GatewayCall.Get(StrongClient.PathOf(Witness)), abort))["value"] != 1)
-            throw new WorldException($"site {_city[0]} has returned, and does not show what the promoted site wrote.");
+            throw new StepFailedException($"site {_city[0]} has returned, and does not show what the promoted site wrote.");
         var began = time.GetTimestamp();
         var lost = JsonNode.Parse(await OperatorRun.FarAsync(world.Plan, ["return", "--lost-writes", lostFile], abort))!["lost"]!;
         await world.WholeAsync(abort);
         voice.Say($"{lost["writes"]} writes to {lost["states"]} states are listed as lost");
-        voice.Say(Text($"the city has strong state back, and site {_far} follows, after {time.GetElapsedTime(began).TotalSeconds:0.0} s"));
+        voice.Say($"the city has strong state back, and site {_far} follows, after {time.GetElapsedTime(began).TotalSeconds:0.0} s");
         // An operator who cannot tell whether it has ended runs it again, and that must succeed.
         await OperatorRun.FarAsync(world.Plan, ["return", "--lost-writes", lostFile], abort);
     }
@@ -168,9 +170,7 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
     private async Task<JsonNode> AskAsync(string site, GatewayCall call, CancellationToken abort)
     {
         var caller = new TestCaller(world.Clients.Http, [world.Clients.Addresses.Gateways[site]], site, time);
-        var answer = await new Polling(time, SettleWithin, Pause)
-            .UntilAsync(() => caller.SendAsync(call, abort), told => told.IsSuccess, abort);
-        return answer is { IsSuccess: true, Body: { } body }
-            ? body : throw new WorldException($"site {site} does not answer {call.Method} {call.Path}: {answer.Status} {answer.Body}");
+        return (await _runner.AskAsync(caller, call, abort)).Body
+            ?? throw new StepFailedException($"site {site} answers {call.Method} {call.Path} without a body.");
     }
 }

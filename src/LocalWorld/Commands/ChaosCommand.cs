@@ -147,7 +147,7 @@ internal static class ChaosCommand
         RunningWorld world, ChaosOptions options, string? history, string record, Anomaly? plant, ChaosVoice voice,
         TimeProvider time, CancellationToken cancellationToken)
     {
-        using var chaos = new ChaosRun(world, options, voice, time);
+        await using var chaos = new ChaosRun(world, options, voice, time);
         var run = await chaos.RunAsync(cancellationToken);
         await RunFolder.WriteAsync(record, run, CancellationToken.None);
         var held = Judge(run, plant, voice).Length == 0;

@@ -39,10 +39,11 @@ internal static class CityLossCommand
         {
             if (options.Sites?.Any(site => site.EndsWith(LocalSites.Far, StringComparison.Ordinal)) == false)
                 throw new WorldException("the drill needs a far site: use --sites a,b,c:far.");
-            var verdicts = await exercise.OnWorldAsync(
-                options with { Sites = options.Sites ?? ["a", "b", "c:far"] },
-                world => new CityLossDrill(world, seed, voice, time)
-                    .RunAsync(length, Path.Combine(folder, "lost.jsonl"), exercise.Interrupted));
+            var verdicts = await exercise.OnWorldAsync(options with { Sites = options.Sites ?? ["a", "b", "c:far"] }, async world =>
+            {
+                await using var drill = new CityLossDrill(world, seed, voice, time);
+                return await drill.RunAsync(length, Path.Combine(folder, "lost.jsonl"), exercise.Interrupted);
+            });
             voice.Verdicts(verdicts);
             held = verdicts.All(verdict => verdict.Held);
             voice.Finish(held, seed, null);

@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Terminal;
 
@@ -27,7 +28,7 @@ internal sealed class Exercise(bool json, TimeProvider time) : IDisposable
         {
             await work();
         }
-        catch (Exception error) when (error is WorldException or ActiveActiveException)
+        catch (Exception error) when (error is WorldException or StepFailedException or ActiveActiveException)
         {
             Reporter.Failed(error.Message);
         }

@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Demo.Steps;
 using ActiveActive.World;
 

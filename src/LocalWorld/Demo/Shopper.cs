@@ -1,4 +1,5 @@
 using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Demo;

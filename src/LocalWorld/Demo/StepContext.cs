@@ -1,4 +1,5 @@
 using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.World;
@@ -6,7 +7,7 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Demo;
 
 /// <summary>What one step works with: its shoppers, its load, its waits and its measurements.</summary>
-internal sealed class StepContext : IDisposable
+internal sealed class StepContext : IAsyncDisposable
 {
     /// <summary>Calls count as calm after this long without a disturbed one.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(3);
@@ -20,6 +21,8 @@ internal sealed class StepContext : IDisposable
         (Tour, World, _time) = (tour, world, time);
         Shoppers = world.Addresses.Sites.ToDictionary(site => site, NewShopper);
         Load = new CartLoad(Shoppers, $"{tour.Id}-step{number}", time);
+        Runner = NewRunner();
+        Runner.StartLoad((stop, _) => [Load.RunAsync(stop)]);
     }
 
     /// <summary>The whole tour.</summary>
@@ -31,6 +34,9 @@ internal sealed class StepContext : IDisposable
     /// <summary>One per site. They are new, so each starts at its own gateway whatever happened before.</summary>
     public IReadOnlyDictionary<string, Shopper> Shoppers { get; }
 
+    /// <summary>Runs the load and the waits of this step.</summary>
+    public PlanRunner Runner { get; }
+
     /// <summary>The load of this step.</summary>
     public CartLoad Load { get; }
 
@@ -40,11 +46,8 @@ internal sealed class StepContext : IDisposable
     /// <summary>The timestamp of this moment.</summary>
     public long Now => _time.GetTimestamp();
 
-    /// <summary>Fails the step unless something holds.</summary>
-    public static void Require(bool holds, string otherwise)
-    {
-        if (!holds) throw new StepFailedException(otherwise);
-    }
+    /// <summary>A runner with the tour's timeout, for a load that is stopped on its own.</summary>
+    public PlanRunner NewRunner() => new(_time, Tour.RecoverWithin, Tour.Pause);
 
     /// <summary>A shopper whose failures do not send the step's other calls to another gateway.</summary>
     public Shopper NewShopper(string site) => new(World, site, _time);
@@ -55,30 +58,25 @@ internal sealed class StepContext : IDisposable
     /// <summary>Records the seconds since a moment of this step.</summary>
     public void MeasureSince(string name, long timestamp) => Measure(name, _time.GetElapsedTime(timestamp).TotalSeconds);
 
-    /// <summary>Polls from now on.</summary>
-    public Polling Polling(TimeSpan within) => new(_time, within, Tour.Pause);
+    /// <summary>Begins a fault. It lasts until this step or a later one heals, at most for so many seconds.</summary>
+    public async Task InjectAsync(string kind, string target, double seconds, CancellationToken cancellationToken) =>
+        Tour.Faults.Enqueue(await World.InjectAsync(new() { Kind = kind, Target = target, DurationSeconds = seconds }, cancellationToken));
 
-    /// <summary>Waits until <paramref name="missing"/> returns null.</summary>
-    /// <param name="what">What is awaited, for the error message.</param>
-    /// <param name="missing">Null if it holds, otherwise the actual state.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <param name="within">How long to wait; by default <see cref="Tour.RecoverWithin"/>.</param>
-    /// <exception cref="StepFailedException">It did not hold in time.</exception>
-    public async Task UntilAsync(string what, Func<Task<string?>> missing, CancellationToken cancellationToken, TimeSpan? within = null)
+    /// <summary>Ends the faults that the tour has begun.</summary>
+    public async Task HealAsync(CancellationToken cancellationToken)
     {
-        var polling = Polling(within ?? Tour.RecoverWithin);
-        if (await polling.WhileAsync(missing, cancellationToken) is { } instead)
-            throw new StepFailedException($"waited {polling.Elapsed.TotalSeconds:0} s for {what}; at the end: {instead}");
+        while (Tour.Faults.TryDequeue(out var fault)) await World.HealAsync(fault, cancellationToken);
     }
 
     /// <summary>Waits until the world's processes meet a condition.</summary>
     public Task UntilWorldAsync(string what, Func<WorldDocument, string?> missing, CancellationToken cancellationToken) =>
-        UntilAsync(what, async () => missing(await World.Admin.GetWorldAsync(cancellationToken)), cancellationToken, Tour.ReplaceWithin);
+        Runner.UntilAsync(
+            what, async () => missing(await World.Admin.GetWorldAsync(cancellationToken)), cancellationToken, Tour.ReplaceWithin);
 
     /// <summary>Waits until a gateway's calls are served by a site for a reason.</summary>
     public Task UntilServedAsync(
         string gateway, string? preferSite, string site, string reason, CancellationToken cancellationToken, TimeSpan? within = null) =>
-        UntilAsync(
+        Runner.UntilAsync(
             $"gateway-{gateway}{(preferSite is null ? "" : $" with Prefer-Site: {preferSite}")} to answer from site {site} ({reason})",
             () => NotServedAsync(gateway, preferSite, site, reason, cancellationToken), cancellationToken, within);
 
@@ -118,16 +116,13 @@ internal sealed class StepContext : IDisposable
         Measure("callsRecoveredAfterSeconds", _time.GetElapsedTime(fault, Load.LastDisturbed(fault) ?? fault).TotalSeconds);
     }
 
-    /// <summary>Only after the load has stopped.</summary>
-    public void Dispose()
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
     {
-        Load.Dispose();
+        await Runner.DisposeAsync();
         foreach (var shopper in Shoppers.Values) shopper.Dispose();
     }
 
-    private Task CalmAsync(TimeSpan span, long since, CancellationToken cancellationToken) => UntilAsync(
+    private Task CalmAsync(TimeSpan span, long since, CancellationToken cancellationToken) => Runner.UntilAsync(
         $"{span.TotalSeconds:0} s without a disturbed call", () => Task.FromResult(Load.Disturbance(span, since)), cancellationToken);
 }
-
-/// <summary>A step of the tour did not hold: the message says what was expected and what was seen.</summary>
-internal sealed class StepFailedException(string message) : Exception(message);

@@ -1,4 +1,5 @@
 using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.LocalWorld.Demo.Steps;
 using ActiveActive.LocalWorld.Launch;
@@ -33,8 +34,8 @@ internal sealed class Tour(WorldClients world, TourVoice voice, TimeProvider tim
     /// <summary>What was bought in each site, for later steps to look for.</summary>
     public Dictionary<string, Purchase> Purchases { get; } = [];
 
-    /// <summary>The fault that keeps a site down; null while none does.</summary>
-    public FaultStatus? SiteFault { get; set; }
+    /// <summary>The faults that steps have begun and not healed.</summary>
+    public Queue<FaultStatus> Faults { get; } = [];
 
     /// <summary>Runs the steps.</summary>
     /// <returns>A result per step that was begun.</returns>
@@ -58,14 +59,14 @@ internal sealed class Tour(WorldClients world, TourVoice voice, TimeProvider tim
     private async Task<StepResult> RunAsync(int number, IDemoStep step, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        using var at = new StepContext(this, number, world, time);
+        await using var at = new StepContext(this, number, world, time);
         var load = at.Load;
         var counted = new Dictionary<string, int>();
         string? failure = null;
         try
         {
             await step.ActAsync(at, cancellationToken);
-            await load.StopAsync();
+            await at.Runner.StopLoadAsync(cancellationToken);
             failure = Judge(step, load.Report);
             await CheckEffectsAsync(step, at, counted, cancellationToken);
         }
@@ -75,7 +76,8 @@ internal sealed class Tour(WorldClients world, TourVoice voice, TimeProvider tim
         }
         finally
         {
-            await load.StopAsync();
+            // The calls in flight belong in the report of a failed step too.
+            await at.Runner.StopLoadAsync(CancellationToken.None);
         }
 
         return new StepResult(number, step, failure, time.GetElapsedTime(began), load.Report, counted, at.Measures);
@@ -101,7 +103,7 @@ internal sealed class Tour(WorldClients world, TourVoice voice, TimeProvider tim
             return;
         }
 
-        var held = await CartCheck.RequireAllAsync(_unchecked, at.Shoppers, at.Polling(RecoverWithin), cancellationToken);
+        var held = await CartCheck.RequireAllAsync(_unchecked, at.Shoppers, new Polling(time, RecoverWithin, Pause), cancellationToken);
         foreach (var site in at.Shoppers.Keys) counted[site] = held;
         _unchecked.Clear();
     }

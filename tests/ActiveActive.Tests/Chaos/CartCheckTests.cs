@@ -1,4 +1,5 @@
 using ActiveActive.Drills.Histories;
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Demo;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.LocalWorld.Launch;

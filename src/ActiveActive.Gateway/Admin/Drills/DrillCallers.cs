@@ -10,21 +10,21 @@ namespace ActiveActive.Gateway.Admin.Drills;
 internal sealed class DrillCallers(string id, bool isReplicated, TimeProvider time)
 {
     /// <summary>How long callers run at full speed: their responses are kept in memory.</summary>
-    public static readonly TimeSpan Busy = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Busy = TimeSpan.FromMinutes(10);
 
     public string Id => id;
 
-    public Workload Load { get; } = new($"drill-{id}-", registers: 6, sets: 4, counters: 2, Busy, time) { IsReplicated = isReplicated };
-
-    public RegisterBank Bank { get; } = new($"drill-{id}-m");
-
-    /// <summary>A subscriber keeps its receipts even when it is cleared, so all drills use the same ones.</summary>
-    public EventPublishers Events { get; } = new("drill-e", time, tag: $"{id}.");
+    public Workload Load { get; } = new($"drill-{id}-", registers: 6, sets: 4, counters: 2, Busy, time)
+    {
+        IsReplicated = isReplicated,
+        // A subscriber keeps its receipts even when it is cleared, so all drills use the same ones.
+        Events = new("drill-e", time, tag: $"{id}."),
+    };
 
     /// <summary>The grains with strong state that they may have written by some time.</summary>
     public IEnumerable<GrainId> Strong(TimeSpan elapsed) =>
-        Ids(TrialTypes.Register, Load.Registers.Until(elapsed).Concat(Bank.Keys))
-        .Concat(Ids(TrialTypes.Publisher, Events.Keys.Until(elapsed)));
+        Ids(TrialTypes.Register, Load.Registers.Until(elapsed).Concat(Load.Bank.Keys))
+        .Concat(Ids(TrialTypes.Publisher, Load.Events.Keys.Until(elapsed)));
 
     /// <summary>Those with replicated state.</summary>
     public IEnumerable<GrainId> Replicated(TimeSpan elapsed) => isReplicated

@@ -238,12 +238,12 @@ internal sealed partial class DrillDesk(
         try
         {
             await using var journal = new DrillJournal(board, run, time);
-            await using var load = new DrillLoad(
+            using var load = new DrillLoad(
                 clusters, Gateways(), new PeerHandler(files.Key, settings.Tls.Own, Connecting),
                 new DrillCallers(run.Id, await hands.IsReplicatedAsync(leaving), time), time);
-            var report = await new DrillExecution(plan, made, journal, load, hands, faults, verification, newKeys, cleanup, traffic, time)
-                .RunAsync(leaving);
-            if (report is not null) await FinishAsync(report, journal, leaving);
+            await using var execution = new DrillExecution(
+                plan, made, journal, load, hands, faults, verification, newKeys, cleanup, traffic, time);
+            if (await execution.RunAsync(leaving) is { } report) await FinishAsync(report, journal, leaving);
         }
         catch (Exception error)
         {

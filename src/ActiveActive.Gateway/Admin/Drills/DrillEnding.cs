@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActiveActive.Drills.Plans;
 using ActiveActive.Drills.Reports;
 using ActiveActive.Drills.Runs;
 
@@ -6,7 +7,8 @@ namespace ActiveActive.Gateway.Admin.Drills;
 
 /// <summary>Completes a drill's report after the restore: checks its callers' history, verifies all data, removes its own state.</summary>
 internal sealed class DrillEnding(
-    DrillReport report, DrillJournal journal, DrillLoad load, DrillVerification verification, DrillCleanup cleanup, TimeProvider time)
+    DrillReport report, DrillJournal journal, PlanRunner runner, DrillLoad load, DrillVerification verification, DrillCleanup cleanup,
+    TimeProvider time)
 {
     private static readonly TimeSpan Settling = TimeSpan.FromMinutes(5);
 
@@ -45,7 +47,8 @@ internal sealed class DrillEnding(
     {
         try
         {
-            var run = await load.EndAsync(verification.Sites, Settling, stop);
+            await runner.StopLoadAsync(stop);
+            var run = await load.SettleAsync(verification.Sites, Settling, stop);
             if (!load.IsReplicated) _notChecked.Add("replicated state: the sites run without it");
             if (load.WithoutTransfers is { } why) _notChecked.Add($"transactions: {why}");
             if (run.Publishers.Count == 0) _notChecked.Add("the outbox: it acknowledged no event");

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActiveActive.Drills.Plans;
 using ActiveActive.Drills.Reports;
 using ActiveActive.Drills.Runs;
 using ActiveActive.Traffic;
@@ -10,6 +11,7 @@ namespace ActiveActive.Gateway.Admin.Drills;
 internal sealed class DrillExecution(
     DrillPlan plan, IReadOnlyList<DrillFault> faults, DrillJournal journal, DrillLoad load, DrillHands hands, DrillFaults maker,
     DrillVerification verification, DrillNewKeys newKeys, DrillCleanup cleanup, ITrafficControl traffic, TimeProvider time)
+    : IAsyncDisposable
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(10);
@@ -19,6 +21,8 @@ internal sealed class DrillExecution(
     /// <summary>How long the restore waits for its start to be recorded.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
+
+    private readonly PlanRunner _runner = new(time, Whole, Look);
 
     /// <summary>Active faults, each with its timer's cancellation.</summary>
     private readonly List<(DrillFault Fault, CancellationTokenSource Ended)> _active = [];
@@ -45,7 +49,7 @@ internal sealed class DrillExecution(
         var isAborted = false;
         try
         {
-            load.Begin();
+            _runner.StartLoad(load.Start);
             await UntilAsync("all callers to be served, before anything is done", WarmUp, Served(time.GetTimestamp()), end.Token);
             foreach (var (index, step) in plan.Steps.Index())
             {
@@ -60,7 +64,7 @@ internal sealed class DrillExecution(
             Fail(journal.Why ?? "its gateway is shutting down");
         }
         catch (Exception error)
-            when (error is ActiveActiveException or DrillFailedException or HttpRequestException or SocketException or TimeoutException)
+            when (error is ActiveActiveException or StepFailedException or HttpRequestException or SocketException or TimeoutException)
         {
             Fail(error.Message);
         }
@@ -72,8 +76,11 @@ internal sealed class DrillExecution(
         await Task.WhenAll(_timers);
         if (!isPutBack) return null;
         var report = Begin(isAborted ? DrillOutcome.Aborted : _failure.Length > 0 ? DrillOutcome.Failed : DrillOutcome.Passed);
-        return await new DrillEnding(report, journal, load, verification, cleanup, time).RunAsync(Judge, leaving);
+        return await new DrillEnding(report, journal, _runner, load, verification, cleanup, time).RunAsync(Judge, leaving);
     }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     private (IReadOnlyList<DrillFigure>, IReadOnlyList<DrillVerdict>) Judge(RecordedRun run)
     {
@@ -99,7 +106,7 @@ internal sealed class DrillExecution(
                 await hands.MoveAsync(null, groups.To, stop);
                 break;
             case RestoreStep:
-                if (await RestoreAsync(stop) is { } left) throw new DrillFailedException($"not everything could be put back: {left}");
+                if (await RestoreAsync(stop) is { } left) throw new StepFailedException($"not everything could be put back: {left}");
                 break;
             case UntilStep { Condition: DrillCondition.Served } until:
                 await UntilAsync("all callers to be served", until.Within, Served(time.GetTimestamp()), stop);
@@ -234,7 +241,7 @@ internal sealed class DrillExecution(
             if (await RestoreAsync(stop.Token) is { } left) Fail($"not everything could be put back: {left}");
             if (_firstFault is not null && _whole is null) await UntilWholeAsync(Whole, stop.Token);
         }
-        catch (DrillFailedException error)
+        catch (StepFailedException error)
         {
             Fail(error.Message);
         }
@@ -289,19 +296,11 @@ internal sealed class DrillExecution(
             return _active.Where(a => a.Fault.Kind == FaultKinds.Kill).Select(a => $"kill {a.Fault.Target} is not over").FirstOrDefault();
     }
 
-    private async Task UntilAsync(string what, TimeSpan within, Func<Task<string?>> missing, CancellationToken stop)
-    {
-        var began = time.GetTimestamp();
-        var last = "";
-        while (await missing() is { } instead)
+    private Task UntilAsync(string what, TimeSpan within, Func<Task<string?>> missing, CancellationToken stop) =>
+        _runner.UntilAsync(what, missing, stop, within, (previous, state) =>
         {
-            if (time.GetElapsedTime(began) > within)
-                throw new DrillFailedException($"waited {within.TotalSeconds:0} s for {what}: {instead}");
-            if (instead != last && last.Length > 0 && instead.Length > 0) journal.Note(DrillEventKind.Seen, instead);
-            last = instead;
-            await Task.Delay(Look, time, stop);
-        }
-    }
+            if (previous.Length > 0 && state.Length > 0) journal.Note(DrillEventKind.Seen, state);
+        });
 
     /// <summary>Notes what the installation notices and decides, and ends a drill that goes too far.</summary>
     private async Task WatchAsync(CancellationToken over)
@@ -351,7 +350,4 @@ internal sealed class DrillExecution(
         _failure = why;
         journal.Note(DrillEventKind.Trouble, why);
     }
-
-    /// <summary>A condition was not met.</summary>
-    private sealed class DrillFailedException(string message) : Exception(message);
 }

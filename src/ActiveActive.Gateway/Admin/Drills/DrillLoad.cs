@@ -9,7 +9,14 @@ using Shop.Contracts;
 namespace ActiveActive.Gateway.Admin.Drills;
 
 /// <summary>Callers that load every gateway during a drill, using the drill's own state, and record the responses.</summary>
-internal sealed class DrillLoad : IAsyncDisposable
+/// <param name="clusters">Used at the end to read each site's state, bypassing traffic rules.</param>
+/// <param name="gateways">Admin listeners of the gateways.</param>
+/// <param name="peers">Reaches them; disposed with this.</param>
+/// <param name="callers">What is run.</param>
+/// <param name="time">The clock.</param>
+internal sealed class DrillLoad(
+    IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, PeerHandler peers, DrillCallers callers, TimeProvider time)
+    : IDisposable
 {
     private const int PairsOfAGateway = 2;
     private const int ReadsAtOnce = 8;
@@ -19,35 +26,11 @@ internal sealed class DrillLoad : IAsyncDisposable
     /// <summary>How long a caller tries its first transaction: well within the time a drill waits for its callers.</summary>
     private static readonly TimeSpan Opening = TimeSpan.FromSeconds(20);
 
-    private readonly CancellationTokenSource _stop = new();
-    private readonly CancellationTokenSource _abort = new();
-    private readonly HttpClient _http;
-    private readonly IMultiClusterClient _clusters;
-    private readonly IReadOnlyList<DrillGateway> _gateways;
-    private readonly string _id;
-    private readonly TimeProvider _time;
-    private readonly Workload _load;
+    private readonly HttpClient _http = new(peers);
+    private readonly Workload _load = callers.Load;
     private readonly SemaphoreSlim _turns = new(int.MaxValue);
-    private readonly RegisterBank _bank;
-    private readonly EventPublishers _events;
-    private readonly long _began;
+    private readonly long _began = time.GetTimestamp();
     private Task<GatewayReply>[] _openings = [];
-    private Task[] _clients = [];
-
-    /// <param name="clusters">Used at the end to read each site's state, bypassing traffic rules.</param>
-    /// <param name="gateways">Admin listeners of the gateways.</param>
-    /// <param name="peers">Reaches them; disposed with this.</param>
-    /// <param name="callers">What is run.</param>
-    /// <param name="time">The clock.</param>
-    public DrillLoad(
-        IMultiClusterClient clusters, IReadOnlyList<DrillGateway> gateways, PeerHandler peers, DrillCallers callers, TimeProvider time)
-    {
-        (_clusters, _gateways, _id, _time, _began) = (clusters, gateways, callers.Id, time, time.GetTimestamp());
-        _load = callers.Load;
-        _bank = callers.Bank;
-        _events = callers.Events;
-        _http = new HttpClient(peers);
-    }
 
     /// <summary>Whether the installation has replicated state.</summary>
     public bool IsReplicated => _load.IsReplicated;
@@ -57,23 +40,23 @@ internal sealed class DrillLoad : IAsyncDisposable
         : _openings.FirstOrDefault(o => o.IsCompletedSuccessfully)?.Result is { Status: > 0 } refusal
         ? $"the first one was answered with status {refusal.Status}" : "the first one was not answered";
 
-    /// <summary>Begins the work.</summary>
-    public void Begin()
+    /// <summary>Starts the callers, for a runner.</summary>
+    public Task[] Start(CancellationToken stop, CancellationToken abort)
     {
         var tasks = new List<Task>();
-        foreach (var (index, gateway) in _gateways.Index())
+        foreach (var (index, gateway) in gateways.Index())
             foreach (var n in Enumerable.Range(0, PairsOfAGateway))
                 tasks.AddRange(_load.StartPair(
-                    kind => $"{gateway.Site}/{gateway.Name}/{kind}{n}", CallerAt(gateway), HashCode.Combine(_id, index, n), _turns,
-                    staysHome: false, _stop.Token, _abort.Token));
+                    kind => $"{gateway.Site}/{gateway.Name}/{kind}{n}", CallerAt(gateway), HashCode.Combine(callers.Id, index, n), _turns,
+                    staysHome: false, stop, abort));
 
-        tasks.AddRange(_gateways.Select(gateway => _events.RunAsync(AttemptsAt(gateway), _stop.Token, _abort.Token)));
-        var tellers = _gateways.Select(AttemptsAt).ToArray();
-        _openings = [.. tellers.Select(teller => _bank.OpenAsync(teller, Opening, _abort.Token))];
-        _clients = [.. tasks, .. tellers.Select(async (teller, n) =>
+        tasks.AddRange(gateways.Select(gateway => _load.Events.RunAsync(AttemptsAt(gateway), stop, abort)));
+        var tellers = gateways.Select(AttemptsAt).ToArray();
+        _openings = [.. tellers.Select(teller => _load.Bank.OpenAsync(teller, Opening, abort))];
+        return [.. tasks, .. tellers.Select(async (teller, n) =>
         {
             if ((await _openings[n]).IsSuccess)
-                await _bank.RunAsync($"{_gateways[n].Site}/{_gateways[n].Name}/m", teller, _stop.Token, _abort.Token);
+                await _load.Bank.RunAsync($"{gateways[n].Site}/{gateways[n].Name}/m", teller, stop, abort);
         })];
     }
 
@@ -87,7 +70,7 @@ internal sealed class DrillLoad : IAsyncDisposable
         var replicated = _load.Replicated.Operations
             .Where(o => o.ReturnedAt > since && o is { IsRead: false, Outcome: RecordedOutcome.Applied })
             .Select(o => o.Client).ToHashSet(StringComparer.Ordinal);
-        foreach (var gateway in _gateways)
+        foreach (var gateway in gateways)
         {
             var own = $"{gateway.Site}/{gateway.Name}/";
             if (!strong.Any(c => c.StartsWith(own, StringComparison.Ordinal)))
@@ -108,40 +91,36 @@ internal sealed class DrillLoad : IAsyncDisposable
         return ended.Length < Few ? null : 100.0 * ended.Count(o => o != RecordedOutcome.Applied) / ended.Length;
     }
 
-    /// <summary>Stops the load, then reads every site's state until all agree or time runs out.</summary>
-    public async Task<RecordedRun> EndAsync(IReadOnlyList<string> sites, TimeSpan within, CancellationToken stop)
+    /// <summary>Once the callers have ended, reads every site's state until all agree or time runs out.</summary>
+    public async Task<RecordedRun> SettleAsync(IReadOnlyList<string> sites, TimeSpan within, CancellationToken stop)
     {
-        await _stop.CancelAsync();
-        await Task.WhenAll(_clients).WaitAsync(stop);
-        var stopped = _time.GetTimestamp();
-        var polling = new Polling(_time, within, Pause);
+        var stopped = time.GetTimestamp();
+        var polling = new Polling(time, within, Pause);
         var states = await polling.UntilAsync(
             () => Task.WhenAll(sites.Select(site => ReadAsync(site, stop))),
             held => held.All(s => IsWhole(s) && StatesIdentical.Check(held[0], s).Count == 0), stop);
-        var readers = sites.ToDictionary(site => site, site => CallerAt(_gateways.FirstOrDefault(g => g.Site == site) ?? _gateways[0]));
+        var readers = sites.ToDictionary(site => site, site => CallerAt(gateways.FirstOrDefault(g => g.Site == site) ?? gateways[0]));
         await StrongClient.ReadAllAsync(_load.Strong, readers, ReadsAtOnce, polling, stop);
         var served = ServedTransactions();
         if (served.Length > 0)
-            await Task.WhenAll(sites.Select(site => _bank.CloseAsync(
-                site, AttemptsAt(served.FirstOrDefault(g => g.Site == site) ?? served[0]), within - _time.GetElapsedTime(stopped), stop)));
-        var publishers = await _events.SettleAsync(within, reader: null, stop);
+            await Task.WhenAll(sites.Select(site => _load.Bank.CloseAsync(
+                site, AttemptsAt(served.FirstOrDefault(g => g.Site == site) ?? served[0]), within - time.GetElapsedTime(stopped), stop)));
+        var publishers = await _load.Events.SettleAsync(within, reader: null, stop);
         var header = new RunHeader
         {
-            Seed = 0, Seconds = _time.GetElapsedTime(_began, stopped).TotalSeconds, Profile = "deployed", Sites = sites, BeganAt = _began,
-            StoppedAt = stopped, UnitsPerSecond = _time.TimestampFrequency, WholeAfterSeconds = 0,
+            Seed = 0, Seconds = time.GetElapsedTime(_began, stopped).TotalSeconds, Profile = "deployed", Sites = sites, BeganAt = _began,
+            StoppedAt = stopped, UnitsPerSecond = time.TimestampFrequency, WholeAfterSeconds = 0,
         };
-        return _load.ToRun(header, states, []) with { Ledgers = served.Length > 0 ? [_bank.Ledger] : [], Publishers = publishers };
+        return new RecordedRun(header, _load.Strong.Operations, _load.Replicated.Operations, states, [])
+        {
+            Ledgers = served.Length > 0 ? [_load.Bank.Ledger] : [], Publishers = publishers,
+        };
     }
 
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    /// <summary>Only after the callers have ended.</summary>
+    public void Dispose()
     {
-        await _stop.CancelAsync();
-        await _abort.CancelAsync();
-        await Task.WhenAll(_clients).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _http.Dispose();
-        _stop.Dispose();
-        _abort.Dispose();
         _turns.Dispose();
     }
 
@@ -156,15 +135,15 @@ internal sealed class DrillLoad : IAsyncDisposable
         {
             try
             {
-                var cluster = _clusters.GetCluster(SiteId.Parse(site));
+                var cluster = clusters.GetCluster(SiteId.Parse(site));
                 if (o.Action is ReplicatedAction.AddNumber or ReplicatedAction.ReadNumber)
                 {
-                    var counter = await cluster.GetGrain<IReplicatedCounterGrain>(o.Key).Get(cancel).WaitAsync(Patience, _time, cancel);
+                    var counter = await cluster.GetGrain<IReplicatedCounterGrain>(o.Key).Get(cancel).WaitAsync(Patience, time, cancel);
                     lock (sets) counters[o.Key] = counter.Value;
                 }
                 else
                 {
-                    var set = await cluster.GetGrain<IReplicatedSetGrain>(o.Key).Get(cancel).WaitAsync(Patience, _time, cancel);
+                    var set = await cluster.GetGrain<IReplicatedSetGrain>(o.Key).Get(cancel).WaitAsync(Patience, time, cancel);
                     lock (sets) sets[o.Key] = set.Items.ToHashSet(StringComparer.Ordinal);
                 }
             }
@@ -178,15 +157,14 @@ internal sealed class DrillLoad : IAsyncDisposable
 
     /// <summary>The gateways that served a transaction at the start.</summary>
     private DrillGateway[] ServedTransactions() =>
-        [.. _gateways.Zip(_openings).Where(g => g.Second is { IsCompletedSuccessfully: true, Result.IsSuccess: true })
+        [.. gateways.Zip(_openings).Where(g => g.Second is { IsCompletedSuccessfully: true, Result.IsSuccess: true })
             .Select(g => g.First)];
 
-    private Attempts AttemptsAt(DrillGateway gateway) =>
-        new(CallerAt(gateway), new Pace(new Random(HashCode.Combine(_id, gateway.Name)), _time, DrillCallers.Busy), _time);
+    private Attempts AttemptsAt(DrillGateway gateway) => _load.AttemptsOf(CallerAt(gateway), HashCode.Combine(callers.Id, gateway.Name));
 
     /// <summary>A caller routed as by DNS: to one gateway, and elsewhere if that one is down.</summary>
     private TestCaller CallerAt(DrillGateway gateway) =>
-        new(_http, [gateway.Url, .. _gateways.Where(g => g != gateway).Select(g => g.Url)], gateway.Site, _time);
+        new(_http, [gateway.Url, .. gateways.Where(g => g != gateway).Select(g => g.Url)], gateway.Site, time);
 }
 
 /// <summary>A gateway that a drill's callers use.</summary>

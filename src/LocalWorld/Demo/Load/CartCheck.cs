@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActiveActive.Drills.Checkers;
 using ActiveActive.Drills.Histories;
 using ActiveActive.Drills.Pacing;
+using ActiveActive.Drills.Plans;
 
 namespace ActiveActive.LocalWorld.Demo.Load;
 
@@ -19,7 +20,7 @@ internal static class CartCheck
         var own = writes.Where(w => w.Site == shopper.Site && w.Outcome == RecordedOutcome.Applied).ToArray();
         var held = (await ReadAsync(own, shopper, cancellationToken)).Counters;
         foreach (var (cart, count) in own.CountBy(w => w.Key))
-            StepContext.Require(
+            PlanRunner.Require(
                 held[cart] >= count, $"in site {shopper.Site}, cart {cart} holds {held[cart]} for {count} writes acknowledged there");
         return own.Length;
     }
@@ -43,7 +44,7 @@ internal static class CartCheck
             var wrong = await polling.UntilAsync(
                 async () => CountersExact.Check(settled, await ReadAsync(settled, shopper, cancellationToken)), found => found.Count == 0,
                 cancellationToken);
-            StepContext.Require(wrong.Count == 0, $"carts are wrong after {polling.Elapsed.TotalSeconds:0} s: {string.Join(' ', wrong)}");
+            PlanRunner.Require(wrong.Count == 0, $"carts are wrong after {polling.Elapsed.TotalSeconds:0} s: {string.Join(' ', wrong)}");
         }
 
         return settled.Length;

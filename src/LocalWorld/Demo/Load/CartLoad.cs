@@ -10,8 +10,11 @@ namespace ActiveActive.LocalWorld.Demo.Load;
 /// A bounded, open-loop load for one step: callers in every site read and write carts at a steady rate, regardless of earlier calls, so an
 /// outage shows as waiting calls, not as calls never made.
 /// </summary>
-/// <remarks>It runs from its creation until <see cref="StopAsync"/>. Thread-safe.</remarks>
-internal sealed class CartLoad : IDisposable
+/// <param name="shoppers">One per site.</param>
+/// <param name="name">Unique name: part of the carts' keys.</param>
+/// <param name="time">The clock.</param>
+/// <remarks>Thread-safe.</remarks>
+internal sealed class CartLoad(IReadOnlyDictionary<string, Shopper> shoppers, string name, TimeProvider time)
 {
     /// <summary>Calls of each site per second; every third one is a write.</summary>
     public const int CallsPerSecond = 15;
@@ -25,26 +28,10 @@ internal sealed class CartLoad : IDisposable
     /// <summary>What every write adds.</summary>
     public static readonly CartLine Line = new("load", 1);
 
-    private readonly TimeProvider _time;
-    private readonly string _name;
-    private readonly CancellationTokenSource _ending = new();
     private readonly ConcurrentQueue<CallSample> _samples = new();
     private readonly ConcurrentQueue<ReplicatedOperation> _writes = new();
     private readonly ConcurrentDictionary<Task, long> _underWay = new();
-    private readonly IReadOnlyDictionary<string, Shopper> _shoppers;
-    private readonly Task _driving;
     private int _shed;
-
-    /// <summary>Begins a load.</summary>
-    /// <param name="shoppers">One per site.</param>
-    /// <param name="name">Unique name: part of the carts' keys.</param>
-    /// <param name="time">The clock.</param>
-    public CartLoad(IReadOnlyDictionary<string, Shopper> shoppers, string name, TimeProvider time)
-    {
-        (_shoppers, _name, _time) = (shoppers, name, time);
-        _driving = Task.WhenAll(shoppers.Values.Select(shopper => OpenLoop.RunAsync(
-            time, time.GetTimestamp(), CallsPerSecond, long.MaxValue, (number, due) => Begin(shopper, number, due), _ending.Token)));
-    }
 
     /// <summary>The writes, as a history of counters: one entry for each site that applied a write, or may have.</summary>
     public IReadOnlyCollection<ReplicatedOperation> Writes => _writes;
@@ -60,24 +47,20 @@ internal sealed class CartLoad : IDisposable
     /// <param name="since">It begins no earlier than this.</param>
     public string? Disturbance(TimeSpan span, long since)
     {
-        var now = _time.GetTimestamp();
-        var from = now - (long)(span.TotalSeconds * _time.TimestampFrequency);
-        var late = _underWay.Values.Count(due => _time.GetElapsedTime(due, now) > CallSample.Slow);
+        var now = time.GetTimestamp();
+        var from = now - (long)(span.TotalSeconds * time.TimestampFrequency);
+        var late = _underWay.Values.Count(due => time.GetElapsedTime(due, now) > CallSample.Slow);
         return from >= since && late == 0 && LastDisturbed(from) is null ? null
             : $"{late} calls wait, last trouble: {_samples.LastOrDefault(s => s.Trouble is not null).Trouble ?? "slow answers"}";
     }
 
-    /// <summary>Stops making calls and waits for those in flight, which all end within their deadline.</summary>
-    public async Task<LoadReport> StopAsync()
+    /// <summary>Makes calls until it is stopped, and then waits for those in flight, which all end within their deadline.</summary>
+    public async Task RunAsync(CancellationToken stop)
     {
-        await _ending.CancelAsync();
-        await _driving;
+        await Task.WhenAll(shoppers.Values.Select(shopper => OpenLoop.RunAsync(
+            time, time.GetTimestamp(), CallsPerSecond, long.MaxValue, (number, due) => Begin(shopper, number, due), stop)));
         await Task.WhenAll(_underWay.Keys);
-        return Report;
     }
-
-    /// <summary>Only after <see cref="StopAsync"/>.</summary>
-    public void Dispose() => _ending.Dispose();
 
     private void Begin(Shopper shopper, long number, long due)
     {
@@ -87,7 +70,7 @@ internal sealed class CartLoad : IDisposable
             return;
         }
 
-        var own = $"{_name}-{shopper.Site}";
+        var own = $"{name}-{shopper.Site}";
         // Half of the calls leave the site to the gateway, as most users' calls do.
         var options = number % 2 == 0 ? shopper.Anywhere : shopper.Anywhere with { PreferSite = null };
         var call = CallAsync(shopper, options, $"{own}-{number % CartsOfASite}", number % WriteEvery == 0 ? $"{own}-{number}" : null, due);
@@ -106,23 +89,23 @@ internal sealed class CartLoad : IDisposable
                 ? shopper.Shop.GetCartAsync(cart, options)
                 : shopper.Shop.AddToCartAsync(cart, Line, options with { Operation = OperationId.Parse(write) }))).Served;
             Record(served.Site, served.MayBeDuplicate);
-            _samples.Enqueue(new CallSample(due, _time.GetElapsedTime(due), served.Attempts, true, served.RetriedAfter));
+            _samples.Enqueue(new CallSample(due, time.GetElapsedTime(due), served.Attempts, true, served.RetriedAfter));
         }
         catch (ShopCallException error)
         {
             Record(null, error.Outcome != CallOutcome.NotApplied);
-            _samples.Enqueue(new CallSample(due, _time.GetElapsedTime(due), error.Attempts, false, error.Message));
+            _samples.Enqueue(new CallSample(due, time.GetElapsedTime(due), error.Attempts, false, error.Message));
         }
 
         void Record(string? acknowledgedAt, bool isInDoubtElsewhere)
         {
             if (write is null) return;
-            foreach (var site in _shoppers.Keys.Where(site => site == acknowledgedAt || isInDoubtElsewhere))
+            foreach (var site in shoppers.Keys.Where(site => site == acknowledgedAt || isInDoubtElsewhere))
                 _writes.Enqueue(new ReplicatedOperation
                 {
                     Client = shopper.Site, Site = site, Key = cart, Action = ReplicatedAction.AddNumber, Delta = Line.Quantity,
                     Operation = write, Outcome = site == acknowledgedAt ? RecordedOutcome.Applied : RecordedOutcome.Unknown,
-                    InvokedAt = due, ReturnedAt = _time.GetTimestamp(),
+                    InvokedAt = due, ReturnedAt = time.GetTimestamp(),
                 });
         }
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActiveActive.Client.Shop;
 using ActiveActive.Drills.Pacing;
+using ActiveActive.Drills.Plans;
 using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Load;
@@ -18,9 +19,8 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
     private const long Scarce = 10;
 
     private readonly string[] _skus = [.. new[] { "tea", "milk", "rare" }.Select(sku => $"checkout-{step.Tour.Id}-{sku}")];
-    private readonly CancellationTokenSource _ending = new();
+    private readonly PlanRunner _runner = step.NewRunner();
     private readonly ConcurrentQueue<PlacedOrder> _orders = new();
-    private Task _shopping = Task.CompletedTask;
 
     private int Confirmed => _orders.Count(o => o.Confirmed is not null);
 
@@ -29,14 +29,15 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
     {
         foreach (var sku in _skus)
             await step.Shoppers.First().Value.Shop.SetStockAsync(sku, sku == _skus[^1] ? Scarce : Plenty, null, cancellationToken);
-        _shopping = Task.WhenAll(from site in step.Shoppers.Keys from n in Enumerable.Range(0, ShoppersOfASite) select ShopAsync(site, n));
+        _runner.StartLoad((stop, _) =>
+            from site in step.Shoppers.Keys from n in Enumerable.Range(0, ShoppersOfASite) select ShopAsync(site, n, stop));
     }
 
     /// <summary>Waits until this many more orders are confirmed.</summary>
     public Task ProceedAsync(int orders, CancellationToken cancellationToken)
     {
         var from = Confirmed;
-        return step.UntilAsync(
+        return _runner.UntilAsync(
             $"{orders} more confirmed orders", () => Task.FromResult(Confirmed - from is var more && more < orders ? $"{more}" : null),
             cancellationToken);
     }
@@ -48,8 +49,7 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
     /// <exception cref="StepFailedException">An order was lost or doubled, or the stock is not exact.</exception>
     public async Task RequireExactAsync(ShopHttpClient shop, CancellationToken cancellationToken)
     {
-        await _ending.CancelAsync();
-        await _shopping;
+        await _runner.StopLoadAsync(cancellationToken);
         var sold = new ConcurrentQueue<OrderLine>();
         var wrong = new ConcurrentQueue<string>();
         await _orders.ForAllAsync(AtOnce, async (placed, cancel) =>
@@ -69,7 +69,7 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
                 wrong.Enqueue($"{stock.Reserved} of {sku} are reserved of {stock.OnHand}, and confirmed orders took {taken}");
         }
 
-        StepContext.Require(wrong.IsEmpty, string.Join("; ", wrong.Take(10)));
+        PlanRunner.Require(wrong.IsEmpty, string.Join("; ", wrong.Take(10)));
         step.Measure("ordersConfirmed", Confirmed);
         step.Measure("ordersRejected", _orders.Count(o => o.IsRefused));
         step.Measure("ordersPlacedMoreThanOnce", _orders.Count(o => o.Attempts > 1));
@@ -77,19 +77,14 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await _ending.CancelAsync();
-        await _shopping;
-        _ending.Dispose();
-    }
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     /// <summary>Polls until the order is decided: its owner may be changing, and an abandoned order is finished by its reminder.</summary>
     /// <returns>Null if it was never placed.</returns>
     private async Task<Order?> FindAsync(string id, ShopHttpClient shop, CancellationToken cancellationToken)
     {
         Order? order = null;
-        await step.UntilAsync($"order {id} to be decided", async () =>
+        await _runner.UntilAsync($"order {id} to be decided", async () =>
         {
             try
             {
@@ -105,10 +100,10 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
         return order;
     }
 
-    private async Task ShopAsync(string site, int index)
+    private async Task ShopAsync(string site, int index, CancellationToken stop)
     {
         using var shopper = step.NewShopper(site);
-        for (var number = 0; !_ending.IsCancellationRequested; number++)
+        for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             var id = $"checkout-{step.Tour.Id}-{site}-{index}-{number}";
             try

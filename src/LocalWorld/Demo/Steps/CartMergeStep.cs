@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActiveActive.Drills.Plans;
 using ActiveActive.World;
 using Shop.Contracts;
 
@@ -26,20 +27,20 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
         await UntilAsync(step, cart, "mug 1", cancellationToken);
 
         var began = step.Now;
-        var apart = await SitesApart.BeginAsync(step, site, other, cancellationToken);
+        await SitesApart.BeginAsync(step, site, other, cancellationToken);
 
         await AddAsync(step, site, cart, "tea", 2, cancellationToken);
         await AddAsync(step, other, cart, "tea", 3, cancellationToken);
         await step.Shoppers[other].AtHomeAsync(
             (shop, call) => shop.RemoveFromCartAsync(cart, "mug", call, cancellationToken), cancellationToken);
         var (here, there) = (await ReadAsync(step, site, cart, cancellationToken), await ReadAsync(step, other, cart, cancellationToken));
-        StepContext.Require(
+        PlanRunner.Require(
             here.Items == "mug 1, tea 2" && there.Items == "tea 3",
             $"cut off, site {site} shows '{here.Items}' and site {other} '{there.Items}'");
         await step.CalmAsync(began, cancellationToken);
 
         var healed = step.Now;
-        await apart.HealAsync(step, cancellationToken);
+        await step.HealAsync(cancellationToken);
         await UntilAsync(step, cart, "tea 5", cancellationToken);
         step.MeasureSince("cartsMergedAfterSeconds", healed);
         await step.CalmAsync(healed, cancellationToken);
@@ -50,7 +51,7 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
 
     /// <summary>Waits until both sites show the same cart, based on the same writes.</summary>
     private Task UntilAsync(StepContext step, string cart, string items, CancellationToken stop) =>
-        step.UntilAsync($"'{items}' in both sites", async () =>
+        step.Runner.UntilAsync($"'{items}' in both sites", async () =>
         {
             var (here, there) = (await ReadAsync(step, site, cart, stop), await ReadAsync(step, other, cart, stop));
             return here == there && here.Items == items ? null
@@ -68,34 +69,19 @@ internal sealed class CartMergeStep(string site, string other) : IDemoStep
 /// <summary>
 /// Two fully partitioned sites: the link is cut and the hubs are paused. Ends by itself after a few minutes, whatever happens to the step.
 /// </summary>
-internal sealed class SitesApart
+internal static class SitesApart
 {
     private const double LongestSeconds = 240;
-    private readonly List<FaultStatus> _faults = [];
-
-    private SitesApart()
-    {
-    }
 
     /// <summary>The same by hand.</summary>
     public static IReadOnlyList<string> ByHand(string site, string other) =>
         [$"cut {site}-{other}", $"pause hub-{site}", $"pause hub-{other}"];
 
     /// <summary>Cuts them off from each other.</summary>
-    public static async Task<SitesApart> BeginAsync(StepContext step, string site, string other, CancellationToken cancellationToken)
+    public static async Task BeginAsync(StepContext step, string site, string other, CancellationToken cancellationToken)
     {
-        var apart = new SitesApart();
-        foreach (var (kind, target) in new[] { (FaultKinds.Cut, $"link:{site}-{other}"), (FaultKinds.Pause, $"hub-{site}"),
-            (FaultKinds.Pause, $"hub-{other}") })
-            apart._faults.Add(
-                await step.World.InjectAsync(
-                    new FaultRequest { Kind = kind, Target = target, DurationSeconds = LongestSeconds }, cancellationToken));
-        return apart;
-    }
-
-    /// <summary>Reconnects them.</summary>
-    public async Task HealAsync(StepContext step, CancellationToken cancellationToken)
-    {
-        foreach (var fault in _faults) await step.World.HealAsync(fault, cancellationToken);
+        await step.InjectAsync(FaultKinds.Cut, $"link:{site}-{other}", LongestSeconds, cancellationToken);
+        await step.InjectAsync(FaultKinds.Pause, $"hub-{site}", LongestSeconds, cancellationToken);
+        await step.InjectAsync(FaultKinds.Pause, $"hub-{other}", LongestSeconds, cancellationToken);
     }
 }

@@ -1,5 +1,6 @@
 using ActiveActive.Client.Admin;
 using ActiveActive.Client.Shop;
+using ActiveActive.Drills.Plans;
 using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
@@ -25,21 +26,21 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
         await PutAsync(step, site, sku, "Tea", cancellationToken);
         await UntilShownAsync(step, sku, "Tea", cancellationToken);
 
-        var apart = await SitesApart.BeginAsync(step, site, other, cancellationToken);
+        await SitesApart.BeginAsync(step, site, other, cancellationToken);
         await PutAsync(step, site, sku, "Green tea", cancellationToken);
         await PutAsync(step, other, sku, "Black tea", cancellationToken);
-        await apart.HealAsync(step, cancellationToken);
+        await step.HealAsync(cancellationToken);
 
         var conflict = await RecordedAsync(step, $"shop.product/{sku}", cancellationToken);
         var names = new[] { conflict.Kept.Value, conflict.Discarded.Value }.Order(StringComparer.Ordinal);
-        StepContext.Require(
+        PlanRunner.Require(
             conflict.Path == "name" && names.SequenceEqual(["Black tea", "Green tea"]),
             $"the ledger says that {conflict.Path} was '{conflict.Kept.Value}' over '{conflict.Discarded.Value}'");
         await UntilShownAsync(step, sku, conflict.Kept.Value, cancellationToken);
 
         var replayed = await step.World.Admin.ReplayConflictAsync(
             new ConflictReplayRequest(conflict.Grain, conflict.State, conflict.Id), cancellationToken);
-        StepContext.Require(replayed.Fate == ConflictReplayFate.Replayed, $"the replay ended with {replayed.Fate}");
+        PlanRunner.Require(replayed.Fate == ConflictReplayFate.Replayed, $"the replay ended with {replayed.Fate}");
         await UntilShownAsync(step, sku, conflict.Discarded.Value, cancellationToken);
     }
 
@@ -47,7 +48,7 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
     private static async Task<ListedConflict> RecordedAsync(StepContext step, string grain, CancellationToken cancellationToken)
     {
         ConflictListing? listing = null;
-        await step.UntilAsync("both sites to record the conflict", async () =>
+        await step.Runner.UntilAsync("both sites to record the conflict", async () =>
         {
             listing = await step.World.Admin.GetConflictsAsync(new ConflictQuery { Grain = grain }, cancellationToken);
             return listing.Items is [{ RecordedAt.Count: 2 }] ? null
@@ -58,7 +59,7 @@ internal sealed class ConflictStep(string site, string other) : IDemoStep
     }
 
     private Task UntilShownAsync(StepContext step, string sku, string name, CancellationToken stop) =>
-        step.UntilAsync($"'{name}' in both sites", async () =>
+        step.Runner.UntilAsync($"'{name}' in both sites", async () =>
         {
             var (here, there) = (await NameAsync(step, site, sku, stop), await NameAsync(step, other, sku, stop));
             return here == name && there == name ? null : $"site {site} shows '{here}' and site {other} '{there}'";

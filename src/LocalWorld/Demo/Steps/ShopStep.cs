@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Plans;
 using Shop.Contracts;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
@@ -34,13 +35,13 @@ internal sealed class ShopStep : IDemoStep
     public static async Task VerifyAsync(Purchase purchase, Shopper shopper, CancellationToken stop)
     {
         var product = await shopper.AtHomeAsync((shop, call) => shop.GetProductAsync(purchase.Sku, call, stop), stop);
-        StepContext.Require(product.PriceCents == PriceCents, $"product {purchase.Sku} costs {product.PriceCents}, not {PriceCents}");
+        PlanRunner.Require(product.PriceCents == PriceCents, $"product {purchase.Sku} costs {product.PriceCents}, not {PriceCents}");
         var order = (await shopper.Shop.GetOrderAsync(purchase.OrderId, shopper.Anywhere, stop)).Value;
-        StepContext.Require(
+        PlanRunner.Require(
             order is { Status: OrderStatus.Confirmed, TotalCents: PriceCents * Quantity },
             $"order {purchase.OrderId} is {order.Status}, for {order.TotalCents} cents");
         var stock = (await shopper.Shop.GetStockAsync(purchase.Sku, shopper.Anywhere, stop)).Value;
-        StepContext.Require(
+        PlanRunner.Require(
             stock.Available == OnHand - Quantity, $"{stock.Available} of {purchase.Sku} are available, not {OnHand - Quantity}");
     }
 
@@ -56,7 +57,7 @@ internal sealed class ShopStep : IDemoStep
         var purchase = new Purchase(sku, order);
         await VerifyAsync(purchase, shopper, stop);
         var left = await shopper.AtHomeAsync((shop, call) => shop.GetCartAsync(cart, call, stop), stop);
-        StepContext.Require(left.Items.Count == 0, $"cart {cart} is not empty after the order: {string.Join(", ", left.Items)}");
+        PlanRunner.Require(left.Items.Count == 0, $"cart {cart} is not empty after the order: {string.Join(", ", left.Items)}");
         return purchase;
     }
 }

@@ -1,3 +1,4 @@
+using ActiveActive.Drills.Plans;
 using ActiveActive.World;
 
 namespace ActiveActive.LocalWorld.Demo.Steps;
@@ -39,15 +40,14 @@ internal sealed class SiloFaultStep : IDemoStep
         await step.SteadyAsync(cancellationToken);
 
         var began = step.Now;
-        var fault = await step.World.InjectAsync(
-            new FaultRequest { Kind = Kind, Target = Silo, DurationSeconds = DurationSeconds }, cancellationToken);
+        await step.InjectAsync(Kind, Silo, DurationSeconds, cancellationToken);
         if (HealsWhenCallsRecovered)
         {
             await step.RecoveredAsync(began, cancellationToken);
             var frozen = Find(await step.World.Admin.GetWorldAsync(cancellationToken));
-            StepContext.Require(
+            PlanRunner.Require(
                 frozen.Status == WorldStatus.Paused, $"{Silo} should still be paused when calls have recovered, and is {frozen.Status}");
-            await step.World.HealAsync(fault, cancellationToken);
+            await step.HealAsync(cancellationToken);
         }
 
         var end = HealsWhenCallsRecovered ? "AfterResumeSeconds" : "AfterSeconds";
@@ -64,13 +64,13 @@ internal sealed class SiloFaultStep : IDemoStep
         if (!HealsWhenCallsRecovered)
         {
             await step.RecoveredAsync(began, cancellationToken);
-            await step.World.HealAsync(fault, cancellationToken);
+            await step.HealAsync(cancellationToken);
         }
 
         var after = await step.World.Admin.GetWorldAsync(cancellationToken);
         var lost = before.Silos.Where(s => s.Name != Silo && after.Silos.Single(n => n.Name == s.Name).Pid != s.Pid).Select(s => s.Name)
             .ToArray();
-        StepContext.Require(lost.Length == 0, $"only {Silo} should have been lost, and {string.Join(", ", lost)} went with it");
+        PlanRunner.Require(lost.Length == 0, $"only {Silo} should have been lost, and {string.Join(", ", lost)} went with it");
     }
 
     private WorldProcess Find(WorldDocument world) => world.Silos.Single(s => s.Name == Silo);

@@ -1,4 +1,5 @@
 using ActiveActive.Client.Admin;
+using ActiveActive.Drills.Plans;
 using ActiveActive.LocalWorld.Demo.Load;
 using ActiveActive.World;
 
@@ -36,10 +37,9 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
         await using var checkout = new CheckoutLoad(step);
         await checkout.StartAsync(cancellationToken);
         await checkout.ProceedAsync(OrdersAround, cancellationToken);
-        await step.UntilAsync($"site {survivor} to be in sync", () => NotInSyncAsync(step, cancellationToken), cancellationToken);
+        await step.Runner.UntilAsync($"site {survivor} to be in sync", () => NotInSyncAsync(step, cancellationToken), cancellationToken);
         var began = step.Now;
-        step.Tour.SiteFault = await step.World.InjectAsync(
-            new FaultRequest { Kind = FaultKinds.Kill, Target = $"site:{site}", DurationSeconds = DurationSeconds }, cancellationToken);
+        await step.InjectAsync(FaultKinds.Kill, $"site:{site}", DurationSeconds, cancellationToken);
 
         // The lost site's state is taken over; the next owner finishes the orders in flight.
         await checkout.ProceedAsync(OrdersAround, cancellationToken);
@@ -47,12 +47,12 @@ internal sealed class SiteLossStep(string site, string survivor) : IDemoStep
         await step.RecoveredAsync(began, cancellationToken);
         await checkout.RequireExactAsync(step.Shoppers[survivor].Shop, cancellationToken);
         var instead = await step.NotServedAsync(survivor, site, survivor, "failover", cancellationToken);
-        StepContext.Require(
+        PlanRunner.Require(
             instead is null, $"gateway-{survivor} asked for site {site} should answer from site {survivor} (failover): {instead}");
         var world = await step.World.Admin.GetWorldAsync(cancellationToken);
         var alive = world.Silos.Concat(world.Stores).Concat(world.Gateways).Where(p => p.Site == site && p.Pid is not null)
             .Select(p => p.Name).ToArray();
-        StepContext.Require(alive.Length == 0, $"site {site} should be gone, and {string.Join(", ", alive)} runs");
+        PlanRunner.Require(alive.Length == 0, $"site {site} should be gone, and {string.Join(", ", alive)} runs");
     }
 
     /// <summary>An overloaded owner may go on without the other store for a while. That site then rightly refuses to take over.</summary>

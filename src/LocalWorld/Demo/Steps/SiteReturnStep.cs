@@ -21,7 +21,7 @@ internal sealed class SiteReturnStep(string site, string survivor) : IDemoStep
     public async Task ActAsync(StepContext step, CancellationToken cancellationToken)
     {
         var began = step.Now;
-        await step.World.HealAsync(step.Tour.SiteFault!, cancellationToken);
+        await step.HealAsync(cancellationToken);
         await step.UntilServedAsync(survivor, site, site, "preferred", cancellationToken, Tour.ReplaceWithin);
         step.MeasureSince("otherGatewayServesItAfterSeconds", began);
         await step.UntilServedAsync(site, null, site, "home", cancellationToken, Tour.ReplaceWithin);
@@ -35,7 +35,7 @@ internal sealed class SiteReturnStep(string site, string survivor) : IDemoStep
         await step.RecoveredAsync(began, cancellationToken);
 
         // The step's shoppers left the site's gateway while it was down; new ones start there.
-        await step.UntilAsync($"gateway-{site} to take a write", () => WriteAsync(step, cancellationToken), cancellationToken);
+        await step.Runner.UntilAsync($"gateway-{site} to take a write", () => WriteAsync(step, cancellationToken), cancellationToken);
         using var shopper = step.NewShopper(site);
         await ShopStep.VerifyAsync(step.Tour.Purchases[site], shopper, cancellationToken);
     }
