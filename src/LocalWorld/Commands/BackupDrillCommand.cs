@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActiveActive.LocalWorld.Backup;
-using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.Launch;
 
 namespace ActiveActive.LocalWorld.Commands;
@@ -30,27 +29,17 @@ internal static class BackupDrillCommand
 
     private static async Task<int> RunAsync(Func<string, WorldOptions> optionsFor, TimeSpan length, int seed, string? into, bool json)
     {
-        var time = TimeProvider.System;
-        using var exercise = new Exercise(json, time);
-        var voice = new ChaosVoice(Console.Out, json, time);
-        var folder = Exercise.TemporaryFolder("backup");
-        var file = Path.Combine(folder, "world.backup");
-        var drill = new BackupDrill(seed, length, voice, time);
-        var held = false;
-        await exercise.RunAsync(async () =>
+        using var exercise = new Exercise(json, TimeProvider.System);
+        var drill = new BackupDrill(seed, length, exercise.Voice, TimeProvider.System);
+        return await exercise.JudgeAsync("backup", seed, async folder =>
         {
+            var file = Path.Combine(folder, "world.backup");
             var history = await exercise.OnWorldAsync(
                 optionsFor(Path.Combine(folder, "first")), world => drill.BackUpAsync(world, file, exercise.Interrupted));
             var second = optionsFor(Path.Combine(folder, "second"));
-            var verdicts = await exercise.OnWorldAsync(
+            return await exercise.OnWorldAsync(
                 second with { Restore = file, Store = into ?? second.Store },
                 world => drill.JudgeAsync(world, history, exercise.Interrupted));
-            voice.Verdicts(verdicts);
-            held = verdicts.All(v => v.Held);
-            voice.Finish(held, seed, null);
         });
-        if (held) Directory.Delete(folder, recursive: true);
-        else await Console.Error.WriteLineAsync($"localworld: the backup, data and logs are in {folder}");
-        return held ? 0 : 1;
     }
 }

@@ -127,20 +127,17 @@ internal static class ChaosCommand
     {
         var time = TimeProvider.System;
         using var exercise = new Exercise(json, time);
-        var voice = new ChaosVoice(Console.Out, json, time);
-        var folder = data ?? Exercise.TemporaryFolder("chaos");
-        var record = history ?? Path.Combine(folder, "history");
-        var held = false;
-        var isOver = await exercise.RunAsync(async () => held = await exercise.OnWorldAsync(optionsFor(folder), world => runs is { } many
-            ? new Campaign(world, options, record, voice, time).RunAsync(
-                many, history is not null, (run, told) => Judge(run, plant, told), exercise.Interrupted)
-            : RunOneAsync(
-                world, options with { KeyPrefix = data is null ? "" : $"{world.Plan.RunId[..4]}-" }, history, record, plant,
-                voice, time, exercise.Interrupted)));
-        if (data is null && held) Directory.Delete(folder, recursive: true);
-        else if (!held) await Console.Error.WriteLineAsync(
-            $"localworld: {(isOver ? $"chaos with seed {options.Seed} did not hold; " : "")}data and logs are in {folder}");
-        return held ? 0 : 1;
+        return await exercise.RunAsync("chaos", data, async folder =>
+        {
+            var record = history ?? Path.Combine(folder, "history");
+            var held = await exercise.OnWorldAsync(optionsFor(folder), world => runs is { } many
+                ? new Campaign(world, options, record, exercise.Voice, time).RunAsync(
+                    many, history is not null, (run, told) => Judge(run, plant, told), exercise.Interrupted)
+                : RunOneAsync(
+                    world, options with { KeyPrefix = data is null ? "" : $"{world.Plan.RunId[..4]}-" }, history, record, plant,
+                    exercise.Voice, time, exercise.Interrupted));
+            return held ? null : $"chaos with seed {options.Seed} did not hold";
+        });
     }
 
     private static async Task<bool> RunOneAsync(

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ActiveActive.LocalWorld.Chaos;
 using ActiveActive.LocalWorld.CityLoss;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.Planning;
@@ -31,25 +30,17 @@ internal static class CityLossCommand
 
     private static async Task<int> RunAsync(Func<string, WorldOptions> optionsFor, TimeSpan length, int seed, bool json)
     {
-        var time = TimeProvider.System;
-        using var exercise = new Exercise(json, time);
-        var (voice, folder, held) = (new ChaosVoice(Console.Out, json, time), Exercise.TemporaryFolder("city-loss"), false);
-        var options = optionsFor(Path.Combine(folder, "world"));
-        await exercise.RunAsync(async () =>
+        using var exercise = new Exercise(json, TimeProvider.System);
+        return await exercise.JudgeAsync("city-loss", seed, folder =>
         {
+            var options = optionsFor(Path.Combine(folder, "world"));
             if (options.Sites?.Any(site => site.EndsWith(LocalSites.Far, StringComparison.Ordinal)) == false)
                 throw new WorldException("the drill needs a far site: use --sites a,b,c:far.");
-            var verdicts = await exercise.OnWorldAsync(options with { Sites = options.Sites ?? ["a", "b", "c:far"] }, async world =>
+            return exercise.OnWorldAsync(options with { Sites = options.Sites ?? ["a", "b", "c:far"] }, async world =>
             {
-                await using var drill = new CityLossDrill(world, seed, voice, time);
+                await using var drill = new CityLossDrill(world, seed, exercise.Voice, TimeProvider.System);
                 return await drill.RunAsync(length, Path.Combine(folder, "lost.jsonl"), exercise.Interrupted);
             });
-            voice.Verdicts(verdicts);
-            held = verdicts.All(verdict => verdict.Held);
-            voice.Finish(held, seed, null);
         });
-        if (held) Directory.Delete(folder, recursive: true);
-        else await Console.Error.WriteLineAsync($"localworld: the data and logs are in {folder}");
-        return held ? 0 : 1;
     }
 }

@@ -38,24 +38,14 @@ internal static class DemoCommand
             return 1;
         }
 
-        var folder = data ?? Exercise.TemporaryFolder("demo");
-        // Why the tour failed; null if it passed. Repeated at the very end, after the shutdown output.
-        string? failure = "the tour did not finish";
-        var voice = new TourVoice(Console.Out, json);
-        await exercise.RunAsync(async () => failure = await exercise.OnWorldAsync(
-            optionsFor(folder), world => TourAsync(world, voice, time, exercise.Interrupted), stopsGracefully: true));
-        if (failure is not null)
-            await Console.Error.WriteLineAsync($"localworld: {failure}. Data and logs of the tour are in {folder}");
-        else if (data is null) Directory.Delete(folder, recursive: true);
-        return failure is null ? 0 : 1;
-    }
-
-    /// <returns>Which step did not hold, and why; null when all did.</returns>
-    private static async Task<string?> TourAsync(
-        RunningWorld world, TourVoice voice, TimeProvider time, CancellationToken cancellationToken)
-    {
-        var results = await new Tour(world.Clients, voice, time).RunAsync(Script.Steps, cancellationToken);
-        return results.Where(r => r.Failure is not null)
-            .Select(r => $"step {r.Number} ({r.Step.Title}) did not hold: {r.Failure}").FirstOrDefault();
+        return await exercise.RunAsync("demo", data, async folder =>
+        {
+            var results = await exercise.OnWorldAsync(
+                optionsFor(folder),
+                world => new Tour(world.Clients, new TourVoice(Console.Out, json), time).RunAsync(Script.Steps, exercise.Interrupted),
+                stopsGracefully: true);
+            return results.Where(r => r.Failure is not null)
+                .Select(r => $"step {r.Number} ({r.Step.Title}) did not hold: {r.Failure}").FirstOrDefault();
+        });
     }
 }
