@@ -31,13 +31,8 @@ internal sealed class StoreLoss(AdminClient admin, IReadOnlyDictionary<string, S
                 for (var client = 0; client < clients; client++, taken.Add(turn))
                     if (!await turn.WaitAsync(Left(began), cancellationToken)) return $"clients of site {home} wait for answers";
             var still = time.GetUtcNow();
-            while (await MissingAsync(cancellationToken, site, still) is { } missing)
-            {
-                if (Left(began) == TimeSpan.Zero) return missing;
-                await Task.Delay(Pause, time, cancellationToken);
-            }
-
-            return await inject();
+            var polling = new Polling(time, Left(began), Pause);
+            return await polling.WhileAsync(() => MissingAsync(cancellationToken, site, still), cancellationToken) ?? await inject();
         }
         finally
         {

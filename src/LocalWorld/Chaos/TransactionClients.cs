@@ -64,9 +64,7 @@ internal sealed class TransactionClients(WorldClients world, Workload load, Chao
         using var end = CancellationTokenSource.CreateLinkedTokenSource(abort);
         var clients = Task.WhenAll(Start(end.Token, abort));
         await clients.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var stopped = time.GetTimestamp();
-        while (!clients.IsCompleted && !HaveWritten() && time.GetElapsedTime(stopped) < Patience)
-            await Task.Delay(Pause, time, CancellationToken.None);
+        await new Polling(time, Patience, Pause).UntilAsync(() => clients.IsCompleted || HaveWritten(), CancellationToken.None);
         await end.CancelAsync();
         await clients;
     }

@@ -39,13 +39,13 @@ internal sealed class UnfitGrains(
         try
         {
             // A silo told to stop at the very end of the run may still be restarting.
-            var began = time.GetTimestamp();
-            while (await control.InjectAsync(order, cancellationToken) is { } refused)
+            var refused = await new Polling(time, Patience, Pause).WhileAsync(async () =>
             {
-                if (time.GetElapsedTime(began) > Patience) return $"{kind} site:{hurt} could not be made: {refused}";
-                await control.HealAsync(cancellationToken);
-                await Task.Delay(Pause, time, cancellationToken);
-            }
+                var why = await control.InjectAsync(order, cancellationToken);
+                if (why is not null) await control.HealAsync(cancellationToken);
+                return why;
+            }, cancellationToken);
+            if (refused is not null) return $"{kind} site:{hurt} could not be made: {refused}";
 
             await Keys("u", Unfit, DrillFaultKinds.UnfitKeys)
                 .ForAllAsync(AtOnce, (key, cancel) => AddAsync(writer, key, cancel), cancellationToken);
@@ -72,8 +72,8 @@ internal sealed class UnfitGrains(
         };
         var call = GatewayCall.Write(HttpMethod.Post, ReplicatedClient.CounterPath(key), new() { ["delta"] = 1 }, intent.Operation)
             .At(site);
-        while ((await recorder.RecordAsync(intent, AttemptAsync)).Outcome != RecordedOutcome.Applied)
-            await Task.Delay(Pause, time, cancellationToken);
+        await new Polling(time, Pause).UntilAsync(
+            () => recorder.RecordAsync(intent, AttemptAsync), told => told.Outcome == RecordedOutcome.Applied, cancellationToken);
 
         async Task<ReplicatedOperation> AttemptAsync(ReplicatedOperation operation) =>
             ReplicatedClient.ToldBy(await callers[site].SendAsync(call, cancellationToken), operation);

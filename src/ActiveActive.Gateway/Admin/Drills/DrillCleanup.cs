@@ -50,15 +50,16 @@ internal sealed class DrillCleanup(IMultiClusterClient clusters, DrillHands hand
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stuck.Token, stop);
         try
         {
-            for (; ; await Task.Delay(Pause, time, either.Token))
+            await new Polling(time, Pause).UntilAsync(async () =>
             {
                 await open.Keys.ForAllAsync(AtOnce, async (one, cancel) =>
                 {
                     if (await TryAsync(one.Grain, one.Site, cancel) is { } why) trouble = why;
                     else if (open.TryRemove(one, out _)) stuck.CancelAfter(Patience);
                 }, either.Token);
-                if (open.IsEmpty) return null;
-            }
+                return open.IsEmpty;
+            }, either.Token);
+            return null;
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
