@@ -109,7 +109,7 @@ internal sealed class CheckoutLoad(StepContext step) : IAsyncDisposable
             try
             {
                 foreach (var sku in (string[])[_skus[0], number % 3 == 0 ? _skus[2] : _skus[1]])
-                    await shopper.Shop.AddToCartAsync(id, new CartLine(sku, 1 + (number % 2)), shopper.Anywhere);
+                    await shopper.Shop.AddToCartAsync(id, new CartLine(sku, 1 + (number % 2)), shopper.Anywhere, CancellationToken.None);
             }
             catch (ShopCallException)
             {
