@@ -5,7 +5,7 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace ActiveActive.LocalArbiter;
 
-/// <summary>The library's log, with a safe way to take a leader's snapshot.</summary>
+/// <summary>The library's log, with safe ways to take a leader's entries and snapshots.</summary>
 /// <remarks>
 /// In version 6.12.2 the flusher reads the snapshot's index before it takes its lock, and the log's end after. If a snapshot moves the end
 /// in between, it looks for entries that this member never had, and the log fails for good. So here the snapshot is stored first, and the
@@ -25,6 +25,17 @@ internal sealed class MemberLog : WriteAheadLog, IAuditTrail<IRaftLogEntry>
 
     ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, long startIndex, CancellationToken token) =>
         entry.IsSnapshot ? InstallAsync(entry, startIndex, token) : AppendAsync(entry, startIndex, token);
+
+    /// <remarks>
+    /// The library would acknowledge the entries before it records where the log ends. A member that is killed in between forgets them,
+    /// although the leader has counted it for their commit.
+    /// </remarks>
+    async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(
+        ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
+    {
+        await AppendAsync(entries, startIndex, skipCommitted, token);
+        await FlushAsync(token);
+    }
 
     /// <remarks>The cluster holds its transition lock, so no other leader's message reaches the log meanwhile.</remarks>
     private async ValueTask InstallAsync<TEntry>(TEntry sent, long index, CancellationToken token) where TEntry : IRaftLogEntry

@@ -3,12 +3,13 @@ using ActiveActive.Arbitration;
 using ActiveActive.LocalArbiter;
 using ActiveActive.Protocol.Arbiter;
 using DotNext.IO;
+using DotNext.IO.Log;
 using DotNext.Net.Cluster.Consensus.Raft;
 using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 
 namespace ActiveActive.Tests.Arbitration;
 
-/// <summary>S3, F11: a member of the embedded arbiter that has fallen behind is sent a snapshot.</summary>
+/// <summary>S3, F11: what a member of the embedded arbiter does with the entries and snapshots that its leader sends.</summary>
 public sealed class MemberLogTests
 {
     private const int FarAhead = 1_000;
@@ -17,6 +18,27 @@ public sealed class MemberLogTests
     private readonly string _folder = TestFolder.Create();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Entries_FromTheLeader_AreAcknowledgedOnlyOnceARestartWouldFindThem()
+    {
+        await using var register = await RestoreAsync();
+        var machine = new HeldFlusher(register);
+        await using var log = Open(machine);
+        machine.Hold();
+        await log.AppendAsync(Put("first"), Cancellation);
+        await machine.IsHeld.WaitAsync(LastResort.Limit, Cancellation);
+
+        var sent = new LogEntryProducer<BinaryLogEntry>([Put("sent")]);
+        var acknowledged = ((IPersistentState)log).AppendAsync(sent, 2, skipCommitted: true, Cancellation).AsTask();
+        var wasEarly = acknowledged.IsCompleted;
+        machine.Release();
+        await acknowledged.WaitAsync(LastResort.Limit, Cancellation);
+
+        Assert.False(wasEarly, "the entry was acknowledged while the flusher was held");
+        await using var restarted = new MemberLog(CopyAsAKillLeavesIt(), register);
+        Assert.Equal(2, restarted.LastEntryIndex);
+    }
 
     [Fact]
     public async Task Snapshot_ArrivesDuringAFlush_IsTakenAndTheLogGoesOn()
@@ -75,6 +97,22 @@ public sealed class MemberLogTests
 
     private MemberLog Open(IStateMachine machine) => new(Path.Combine(_folder, "log"), machine);
 
+    private string CopyAsAKillLeavesIt()
+    {
+        var log = Path.Combine(_folder, "log");
+        var copy = Path.Combine(_folder, "copy");
+        foreach (var file in Directory.EnumerateFiles(log, "*", SearchOption.AllDirectories))
+        {
+            var target = Path.Combine(copy, Path.GetRelativePath(log, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            using var from = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            using var to = File.Create(target);
+            from.CopyTo(to);
+        }
+
+        return copy;
+    }
+
     private async Task<RegisterStateMachine> RestoreAsync()
     {
         var register = new RegisterStateMachine(new DirectoryInfo(Path.Combine(_folder, "register")), snapshotEvery: 4096);
@@ -82,7 +120,7 @@ public sealed class MemberLogTests
         return register;
     }
 
-    /// <summary>Once held, whoever asks for the snapshot gets the old one, and only when a new one is stored.</summary>
+    /// <summary>Once held, whoever asks for the snapshot gets the old one, and only when a new one is stored or it is released.</summary>
     private sealed class HeldFlusher(IStateMachine inner) : IStateMachine
     {
         private readonly TaskCompletionSource _held = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -102,6 +140,8 @@ public sealed class MemberLogTests
         }
 
         public void Hold() => _holds = true;
+
+        public void Release() => _stored.TrySetResult();
 
         public async ValueTask<long> ApplyAsync(LogEntry entry, CancellationToken token)
         {

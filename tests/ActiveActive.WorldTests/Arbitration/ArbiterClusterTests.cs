@@ -61,14 +61,35 @@ public abstract class ArbiterClusterTests(ArbiterCluster cluster) : ArbiterConfo
         var revision = ArbiterRevision.Absent;
         for (var i = 1; i <= 100; i++) revision = await PutAsync(arbiter, key, revision, i);
 
-        // Members learn of a commit with the next entry; if all are killed before that, they may forget it.
-        for (var i = 0; i < 3; i++) Assert.Equal(100, await ReadAsync(arbiter, key));
         for (var i = 0; i < 3; i++) await cluster.KillAsync(i);
         for (var i = 0; i < 3; i++) cluster.Start(i);
         await cluster.WaitUntilItAnswersAsync("after the restart");
         var entry = await ReadOneAsync(cluster.Connect(), key);
 
         Assert.Equal(("100", revision), (Encoding.UTF8.GetString(entry.Value.Span), entry.Revision));
+    }
+
+    /// <summary>S3: only the restarted follower can tell the next leader of the commit.</summary>
+    [Fact]
+    public async Task Read_TheOnlyFollowerOfACommitIsKilledAtOnceAndTheLeaderIsLost_FindsIt()
+    {
+        var arbiter = cluster.Connect();
+        var leader = await cluster.LeaderAsync();
+        var absent = (leader + 1) % 3;
+        var follower = (leader + 2) % 3;
+        var key = $"follower/{Guid.NewGuid():N}";
+        await cluster.KillAsync(absent);
+
+        await PutAsync(arbiter, key, ArbiterRevision.Absent, 1);
+        await cluster.KillAsync(follower);
+        await cluster.KillAsync(leader);
+        cluster.Start(absent);
+        cluster.Start(follower);
+        await cluster.WaitUntilItAnswersAsync("without the leader of the commit");
+        var found = await ReadAsync(cluster.Connect(), key);
+        cluster.Start(leader);
+
+        Assert.Equal(1, found);
     }
 
     [Fact]
