@@ -1,5 +1,6 @@
 # The images of a deployment; docker-compose.yml builds them. By itself: docker build --target silo --tag activeactive-silo .
-# 'activeactive deploy' takes the stages after the first for an application's images.
+# Written by src/LocalWorld/Deploying/ShopLayout.cs. After a change there, write it anew:
+#   WRITE_SHOP_FILES=1 dotnet test -c Release --project tests/ActiveActive.Tests -- --filter-class '*.ShopFilesTests'
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .

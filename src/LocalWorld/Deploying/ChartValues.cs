@@ -5,9 +5,26 @@ namespace ActiveActive.LocalWorld.Deploying;
 /// <summary>The Helm chart's values for an application. Pure.</summary>
 internal static class ChartValues
 {
-    private const string WebKeys = "{ WebKeys__SecretFile: /secrets/web-keys.secret }";
+    private static readonly YamlMap WebKeys = new() { ["WebKeys__SecretFile"] = "/secrets/web-keys.secret" };
+
+    /// <summary>A load balancer that the internet cannot reach, in each of the large clouds.</summary>
+    private static readonly YamlMap PrivateService = new()
+    {
+        ["service"] = new YamlMap
+        {
+            ["spec"] = new YamlMap { ["type"] = "LoadBalancer" },
+            ["annotations"] = new YamlMap
+            {
+                ["service.beta.kubernetes.io/aws-load-balancer-internal"] = "true",
+                ["service.beta.kubernetes.io/aws-load-balancer-scheme"] = "internal",
+                ["service.beta.kubernetes.io/azure-load-balancer-internal"] = "true",
+                ["networking.gke.io/load-balancer-type"] = "Internal",
+            },
+        },
+    };
 
     /// <summary>Those that only the user knows. The chart names each that is still empty.</summary>
+    /// <remarks>It is fixed text: every user edits this file, and would have to merge even a change of its layout by hand.</remarks>
     public static string ToFillIn(DeploymentPlan deployment)
     {
         var sites = Sites.Select(site => string.Concat(
@@ -31,45 +48,44 @@ internal static class ChartValues
     /// <summary>Those that follow from the application and the choices.</summary>
     public static string Derived(DeploymentPlan deployment)
     {
-        var (name, choices) = (deployment.Name, deployment.Choices);
-        var sites = Sites.Select(site => $"""
-              {site}:
-                siteLink: ["https://link-{site}.{choices.Domain}:8443"]
-                admin: https://admin-{site}.{choices.Domain}:8090
-                routes: https://routes-{site}.{choices.Domain}:8080
-
-            """);
-        return $$"""
-            # Written by 'activeactive deploy'. Override these in ../values.yaml.
-            application:
-              serviceId: {{DeploymentPlan.Quote(deployment.Application.ServiceId!)}}
-              settingsPrefix: {{Templates.Prefix}}
-              replicates: {{Flag(deployment.Hub() is not null)}}
-              stateInSql: {{Flag(choices.Store == Postgres)}}
-              routesIn: {{(deployment.FrontProgram is null ? "silo" : "front")}}
-              routesPerPod: {{Flag(deployment.Application.HasConnections)}}
-              routes: &private
-                service:
-                  spec: { type: LoadBalancer }
-                  annotations:
-                    service.beta.kubernetes.io/aws-load-balancer-internal: "true"
-                    service.beta.kubernetes.io/aws-load-balancer-scheme: internal
-                    service.beta.kubernetes.io/azure-load-balancer-internal: "true"
-                    networking.gke.io/load-balancer-type: Internal
-            sites:
-            {{string.Concat(sites)}}image: { registry: "{{choices.Registry}}", tag: "{{deployment.Tag}}" }
-            secrets: { name: {{name}}-silo }
-            tls: { enabled: true, gatewaySecret: {{name}}-gateway }
-            silo: { image: {{name}}-silo, replicas: {{choices.Silos}}, siteLink: *private, settings: {{WebKeys}} }
-            front: { image: {{name}}-front, secret: {{name}}-front, settings: {{WebKeys}} }
-            gateway: { image: {{name}}-gateway, admin: *private }
-            groups: { image: {{name}}-operator, count: {{deployment.Application.Groups}} }
-            monitoring: { podMonitor: {{Flag(choices.Monitoring)}}, rules: {{Flag(choices.Monitoring)}} }
-
-            """;
+        var name = deployment.Name;
+        var choices = deployment.Choices;
+        return Yaml.Write("Written by 'activeactive deploy'. Override these in ../values.yaml.", new YamlMap
+        {
+            ["application"] = new YamlMap
+            {
+                ["serviceId"] = deployment.Application.ServiceId,
+                ["settingsPrefix"] = Templates.Prefix,
+                ["replicates"] = deployment.Hub() is not null,
+                ["stateInSql"] = choices.Store == Postgres,
+                ["routesIn"] = deployment.FrontProgram is null ? "silo" : "front",
+                ["routesPerPod"] = deployment.Application.HasConnections,
+                ["routes"] = PrivateService,
+            },
+            ["sites"] = Sites.ToDictionary(site => site, site => AddressesOf(site, choices.Domain)),
+            ["image"] = new YamlMap { ["registry"] = choices.Registry, ["tag"] = deployment.Tag },
+            ["secrets"] = new YamlMap { ["name"] = $"{name}-silo" },
+            ["tls"] = new YamlMap { ["enabled"] = true, ["gatewaySecret"] = $"{name}-gateway" },
+            ["silo"] = new YamlMap
+            {
+                ["image"] = $"{name}-silo",
+                ["replicas"] = choices.Silos,
+                ["siteLink"] = PrivateService,
+                ["settings"] = WebKeys,
+            },
+            ["front"] = new YamlMap { ["image"] = $"{name}-front", ["secret"] = $"{name}-front", ["settings"] = WebKeys },
+            ["gateway"] = new YamlMap { ["image"] = $"{name}-gateway", ["admin"] = PrivateService },
+            ["groups"] = new YamlMap { ["image"] = $"{name}-operator", ["count"] = deployment.Application.Groups },
+            ["monitoring"] = new YamlMap { ["podMonitor"] = choices.Monitoring, ["rules"] = choices.Monitoring },
+        });
     }
 
-    private static string Flag(bool isOn) => isOn ? "true" : "false";
+    private static YamlMap AddressesOf(string site, string? domain) => new()
+    {
+        ["siteLink"] = new[] { $"https://link-{site}.{domain}:8443" },
+        ["admin"] = $"https://admin-{site}.{domain}:8090",
+        ["routes"] = $"https://routes-{site}.{domain}:8080",
+    };
 
     private static string HubExample(string hub, string site) => hub switch
     {

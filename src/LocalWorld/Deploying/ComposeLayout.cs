@@ -1,302 +1,254 @@
-using System.Text;
 using static ActiveActive.LocalWorld.Deploying.DeploymentChoices;
+using static ActiveActive.LocalWorld.Deploying.DeploymentFiles;
+using static ActiveActive.LocalWorld.Deploying.SiteLayout;
+using static ActiveActive.LocalWorld.Deploying.Templates;
 
 namespace ActiveActive.LocalWorld.Deploying;
 
 /// <summary>
-/// Writes the Compose file of one machine, or of one of three hosts: which containers there are, and how they reach each other. What each
-/// is stands in the templates that it extends. Pure.
+/// Writes an application's Compose file for one machine, or for one of three hosts: the containers of its <see cref="SiteLayout"/>, with
+/// the application's images and settings, and those that keep a host going. Pure.
 /// </summary>
 /// <param name="deployment">What to run.</param>
 /// <param name="host">The site whose host this is, <c>w</c> for the witness's; null for one machine with everything.</param>
 internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 {
-    private const string Witness = "w";
-
-    /// <summary>Without the prefix, under which libraries of 0.2.0 would refuse it.</summary>
-    private const string WebKeys = "  WebKeys__SecretFile: /secrets/web-keys.secret";
-
-    private const string RedisStart = "TERM, /bin/sh, /start/store";
-
-    private const int PagesPort = 8080;
-    private const int LinkPort = 8443;
     private const int OperationsPort = 8081;
 
-    // Silos share their host's address, so each publishes these plus its number.
-    private const int SiloPorts = 11110;
-    private const int ClientPorts = 30000;
-    private const int LinkPorts = 8440;
-    private const int PagesPorts = 8180;
-
     private readonly DeploymentChoices _choices = deployment.Choices;
-    private readonly StringBuilder _services = new();
-    private readonly List<string> _volumes = ["stopping"];
+    private readonly SiteLayout _layout = deployment.Layout();
+    private readonly string _serviceId = ComposeDocument.Literal(deployment.Application.ServiceId!);
     private readonly HashSet<string> _built = [];
 
-    private IEnumerable<int> Silos => Enumerable.Range(1, _choices.Silos);
+    private readonly ComposeDocument _file = new(
+        "Written by 'activeactive deploy'. Settings go into the folder 'settings', and other changes best into "
+        + (host is null ? "compose.override.yml." : $"host-{host}.override.yml."))
+    {
+        Name = host is null ? deployment.Name : $"{deployment.Name}-{host}",
+        Include = host is null ? [$"{Hidden}/networks.yml"] : [],
+        Volumes = { "stopping" },
+    };
+
+    /// <summary>The mounts of an operator's container.</summary>
+    private string[] OperatorVolumes => ["./backups:/backups", $"./secrets/{host ?? "a"}/operator:/secrets:ro"];
 
     public string Write()
     {
-        foreach (var site in Sites.Where(IsHere)) AddSite(site);
-        if (IsHere(Witness)) AddArbiter(Witness);
+        foreach (var site in Places.Where(IsHere))
+            foreach (var container in _layout.ContainersOf(site))
+                Complete(Add(container), container, site);
+        if (IsHere("a")) AddOwnership();
         if (host != Witness) AddOperator();
         AddUpkeep();
+        if (host != Witness) AddSteward();
         if (host != Witness && _choices.Monitoring) AddMonitoring();
-        var own = host is null ? "compose.override.yml" : $"host-{host}.override.yml";
-        return $"""
-            # Written by 'activeactive deploy'. Settings go into the folder 'settings', and other changes best into {own}.
-            name: {deployment.Name}{(host is null ? "\ninclude: [.activeactive/networks.yml]" : $"-{host}")}
-
-            services:
-            {_services}volumes:
-            {string.Concat(_volumes.Select(volume => $"  {volume}:\n"))}
-            """;
+        return _file.Write();
     }
 
-    private static string OtherOf(string site) => Sites.Single(other => other != site);
-
-    private static string Setting(string key, object value) => $"  {Templates.Prefix}{key}: {Text(value)}";
-
-    /// <summary>Compose would take a dollar sign for a variable.</summary>
-    private static string Text(object value) => DeploymentPlan.Quote($"{value}").Replace("$", "$$", StringComparison.Ordinal);
-
-    private static string Settings(string kind, string site) =>
-        $"env_file: [settings/{kind}.env, {{ path: settings/{kind}-{site}.env, required: false }}]";
-
-    private static string After(params IEnumerable<string> services) =>
-        $"depends_on: {{ {string.Join(", ", services.Select(service => $"{service}: {{ condition: service_healthy }}"))} }}";
+    /// <summary>Keeps a server running until the silos have stopped, since they need it until then.</summary>
+    /// <param name="service">The server.</param>
+    /// <param name="signal">What stops it.</param>
+    /// <param name="command">What starts it.</param>
+    private static void OutlastSilos(ComposeService service, string signal, params string[] command)
+    {
+        service.Entrypoint = ["/bin/sh", "/start/outlast", signal, .. command];
+        service.StopGracePeriod = "150s";
+        service.Volumes.AddRange($"./{Hidden}/start:/start:ro", "stopping:/stopping");
+    }
 
     /// <summary>The image's own address would take the port. Kestrel reloads a renewed certificate only for such an endpoint.</summary>
-    private static string[] Pages() =>
-    [
-        "  ASPNETCORE_HTTP_PORTS: \"\"",
-        "  ASPNETCORE_FORWARDEDHEADERS_ENABLED: \"true\"",
-        $"  Kestrel__Endpoints__Gateways__Url: https://0.0.0.0:{PagesPort}",
-        "  Kestrel__Endpoints__Gateways__Certificate__Path: /secrets/service.pem",
-        "  Kestrel__Endpoints__Gateways__Certificate__KeyPath: /secrets/service.pem",
-    ];
+    private static void ServePages(ComposeService service)
+    {
+        service.Environment["ASPNETCORE_HTTP_PORTS"] = "";
+        service.Environment["ASPNETCORE_FORWARDEDHEADERS_ENABLED"] = "true";
+        service.Environment["Kestrel__Endpoints__Gateways__Url"] = $"https://0.0.0.0:{PagesPort}";
+        service.Environment["Kestrel__Endpoints__Gateways__Certificate__Path"] = "/secrets/service.pem";
+        service.Environment["Kestrel__Endpoints__Gateways__Certificate__KeyPath"] = "/secrets/service.pem";
+    }
+
+    /// <summary>Without the prefix, under which libraries of 0.2.0 would refuse the setting.</summary>
+    private static void ShareWebKeys(ComposeService service) => service.Environment["WebKeys__SecretFile"] = "/secrets/web-keys.secret";
 
     private bool IsHere(string site) => host is null || host == site;
 
     private string AddressOf(string site) => _choices.Hosts[site == Witness ? 2 : site == "a" ? 0 : 1];
 
-    private string AddressOf(string site, int silo) =>
-        host is null ? MachineSlot.Shift($"172.30.{(site == "a" ? 1 : 2)}.{10 + silo}", deployment.Slot) : AddressOf(site);
+    /// <summary>With the containers of all choices, so that another store or hub does not make Compose replace the arbiter.</summary>
+    private IEnumerable<string> OtherHosts(string here) =>
+        (_layout with { HasRedisStore = true, Hubs = [Kafka, Redis], HasFront = true }).ExtraHosts(here, AddressOf);
 
-    private string[] StoresOf(string site) => _choices.Store == Redis ? [$"sql-{site}", $"store-{site}"] : [$"sql-{site}"];
-
-    private string? HubOf(string site) => deployment.Hub() switch { Kafka => $"hub-{site}", Redis => $"hub-redis-{site}", _ => null };
-
-    /// <summary>The web servers of a site, with the ports that their host publishes for them.</summary>
-    private IEnumerable<(string Service, int Published)> ServersOf(string site) =>
-        deployment.FrontProgram is null ? Silos.Select(n => ($"silo-{site}-{n}", PagesPorts + n)) : [($"front-{site}", PagesPorts)];
-
-    private void AddSite(string site)
+    private ComposeService Add(Container container)
     {
-        AddOutlasting($"sql-{site}", "INT, /bin/sh, /start/sql", "/var/lib/postgresql/data", Publish((5432, 5432)), On($"site-{site}"));
-        if (_choices.Store == Redis) AddOutlasting($"store-{site}", RedisStart, "/data", Publish((6379, 6379)), On($"site-{site}"));
-        if (HubOf(site) is { } hub) AddHub(site, hub);
-        AddArbiter(site);
-        foreach (var number in Silos) AddSilo(site, number);
-        if (deployment.FrontProgram is not null)
-            Add($"front-{site}", $"front-{site}",
-                [
-                    .. Image("front"), Settings("front", site), "environment:", .. Caller(site), .. Pages(), WebKeys,
-                    After($"sql-{site}"), Publish((PagesPorts, PagesPort)), On("site-a", "site-b"), Elsewhere(),
-                ]);
-        AddGateway(site);
+        var service = container.ToService($"{Hidden}/tls.yml", Prefix);
+        _file.Services.Add(container.Name, service);
+        if (container.DataPath is not null) _file.Volumes.Add(container.Name);
+        if (host is null) return service;
+
+        // One machine keeps the sites apart by networks. A host has only one site.
+        service.Networks.Clear();
+        container.PlaceOnHost(service, Prefix, AddressOf(host), OtherHosts(host));
+        return service;
     }
 
-    private void AddHub(string site, string hub)
+    private ComposeService Add(string name, string templates) =>
+        _file.Services[name] = new() { Extends = new($"{Hidden}/{templates}", name) };
+
+    /// <summary>Adds what only an application's containers have.</summary>
+    private void Complete(ComposeService service, Container container, string site)
     {
-        var networks = On($"site-{site}", "intersite");
-        if (deployment.Hub() == Redis)
+        switch (container.Kind)
         {
-            AddOutlasting(hub, RedisStart, "/data", Publish((6380, 6380)), networks);
-            return;
+            case ContainerKind.Sql:
+                OutlastSilos(service, "INT", "/bin/sh", "/start/sql");
+                break;
+            case ContainerKind.Store or ContainerKind.RedisHub:
+                OutlastSilos(service, "TERM", "/bin/sh", "/start/store");
+                break;
+            case ContainerKind.Arbiter:
+                OutlastSilos(service, "TERM", "etcd");
+                UseImage(service, "arbiter", $"{Hidden}/arbiter");
+                if (site == Witness && _choices.Monitoring) Publish(service, ScrapeTargets.ArbiterPort, ScrapeTargets.ArbiterPort);
+                break;
+            case ContainerKind.Silo:
+                CompleteSilo(service, site, container.Number);
+                break;
+            case ContainerKind.Front:
+                UseProgram(service, "front", site, "Gateway__ServiceId");
+                ServePages(service);
+                ShareWebKeys(service);
+                break;
+            case ContainerKind.Gateway:
+                CompleteGateway(service, site);
+                break;
+        }
+    }
+
+    private void CompleteSilo(ComposeService service, string site, int number)
+    {
+        UseProgram(service, "silo", site, "Silo__ServiceId");
+        if (deployment.Hub() is null) service.Environment[$"{Prefix}Replication__Enabled"] = "false";
+        if (!_layout.HasFront)
+        {
+            ServePages(service);
+            Publish(service, PagesPorts + number, PagesPort);
         }
 
-        Add(hub, hub, Data(hub, "/var/lib/kafka/data"), Publish((9092, 9092)), networks);
-        Add($"hub-topic-{site}", $"hub-topic-{site}", After(hub), On($"site-{site}"));
-    }
-
-    private void AddArbiter(string site)
-    {
-        (int, int)[] metrics = site == Witness && _choices.Monitoring ? [(ScrapeTargets.ArbiterPort, ScrapeTargets.ArbiterPort)] : [];
-        AddOutlasting(
-            $"etcd-{site}", "TERM, etcd", "/etcd-data",
-            [
-                .. Image("arbiter", $"{DeploymentFiles.Hidden}/arbiter"), $"environment: {{ ETCD_NAME: {site} }}",
-                Publish([(2379, 2379), (2380, 2380), .. metrics]), On("intersite"), Elsewhere(),
-            ]);
-    }
-
-    /// <summary>Adds a server that silos need until they have stopped.</summary>
-    /// <param name="name">Of the service, its template and its volume.</param>
-    /// <param name="start">The signal that stops it, and its command.</param>
-    /// <param name="data">Where it has its volume.</param>
-    /// <param name="lines">The rest of its definition.</param>
-    private void AddOutlasting(string name, string start, string data, params string?[] lines)
-    {
-        _volumes.Add(name);
-        Add(name, name,
-            [
-                $"entrypoint: [/bin/sh, /start/outlast, {start}]", "stop_grace_period: 150s",
-                $"volumes: [\"{name}:{data}\", \"./{DeploymentFiles.Hidden}/start:/start:ro\", \"stopping:/stopping\"]", .. lines,
-            ]);
-    }
-
-    private void AddSilo(string site, int number)
-    {
-        var (other, servesPages) = (OtherOf(site), deployment.FrontProgram is null);
-        var address = AddressOf(site, number);
-        var (siloPort, clientPort) = (SiloPorts + number, ClientPorts + number);
-        List<(int, int)> ports = [(siloPort, siloPort), (clientPort, clientPort), (LinkPorts + number, LinkPort)];
-        if (servesPages) ports.Add((PagesPorts + number, PagesPort));
+        ShareWebKeys(service);
         // For import and export.
-        if (number == 1) ports.Add((OperationsPort, OperationsPort));
-        string[] behindHost = host is null ? [] :
-            [Setting("Silo__ListenAddress", "0.0.0.0"), Setting("Silo__SiloPort", siloPort), Setting("Silo__GatewayPort", clientPort)];
-        Add($"silo-{site}-{number}", $"silo-{site}",
-            [
-                .. Image("silo"), Settings("silo", site), "environment:",
-                Setting("Silo__ServiceId", deployment.Application.ServiceId!), Setting("Silo__Site", site),
-                Setting("Silo__ClusterId", site), Setting("Silo__Name", $"{site}-{number}"), Setting("Silo__Address", address),
-                .. behindHost,
-                .. Silos.Select(n => Setting(
-                    $"SiteLink__Peers__{other}__{n - 1}", $"https://silo-{other}-{n}:{(host is null ? LinkPort : LinkPorts + n)}")),
-                deployment.Hub() is null ? Setting("Replication__Enabled", "false") : null,
-                .. servesPages ? Pages() : [], WebKeys,
-                After(StoresOf(site)), Publish([.. ports]), Elsewhere(),
-                host is null ? $"networks: {{ site-{site}: {{ ipv4_address: {address} }}, intersite: {{}} }}" : null,
-            ]);
+        if (number == 1) Publish(service, OperationsPort, OperationsPort);
+        // Installations run with empty options here, and Compose takes no options for another definition.
+        if (host is null) service.Networks[Intersite] = new();
     }
 
-    private void AddGateway(string site) => Add($"gateway-{site}", $"gateway-{site}",
-        [
-            .. Image("gateway"), Settings("gateway", site), "environment:", .. Caller(site), Setting("Gateway__Name", $"gateway-{site}"),
-            .. Sites.Select(of => Setting($"Gateway__Application__{of}", string.Join(
-                ',', ServersOf(of).Select(server => $"https://{server.Service}:{(IsHere(of) ? PagesPort : server.Published)}")))),
-            Data($"gateway-{site}", "/data"), After($"sql-{site}"), On("site-a", "site-b"), Elsewhere(),
-            host == "b" ? PortsOfSecondGateway() : Publish((8090, 8090)),
-        ]);
-
-    /// <summary>DNS can fail over only to the same port. The template's own stay, since callers may use them.</summary>
-    private string PortsOfSecondGateway()
+    private void CompleteGateway(ComposeService service, string site)
     {
+        UseProgram(service, "gateway", site, "Gateway__ServiceId");
+        foreach (var target in Sites) service.Environment[$"{Prefix}Gateway__Application__{target}"] = string.Join(',', PagesOf(target));
+        if (host != "b") return;
+
+        // DNS can fail over only to the same port, so site a's is added. The template's own stay, since callers may use them.
+        // Merged, they would have another order, which Compose takes for another definition.
         const string Callers = "${PUBLISH_ADDRESS:-127.0.0.1}";
         const string Operators = "${ADMIN_ADDRESS:-127.0.0.1}";
-        return $"ports: !override [\"{Callers}:18080:8080\", \"{Callers}:28080:8080\", \"{Operators}:28090:8090\", "
-            + $"\"{Operators}:28100:28100\", \"{AddressOf("b")}:8090:8090\"]";
+        service.Ports.InsertRange(
+            0, $"{Callers}:18080:8080", $"{Callers}:28080:8080", $"{Operators}:28090:8090", $"{Operators}:28100:28100");
+        service.Tags["ports"] = ComposeService.Override;
     }
 
-    private string[] Caller(string site) =>
-        [Setting("Gateway__ServiceId", deployment.Application.ServiceId!), Setting("Gateway__Site", site)];
+    /// <summary>Where a gateway of this machine reaches the web servers of a site.</summary>
+    private IEnumerable<string> PagesOf(string site) =>
+        from server in _layout.ContainersOf(site)
+        where server.Kind == (_layout.HasFront ? ContainerKind.Front : ContainerKind.Silo)
+        select $"https://{server.Name}:{(IsHere(site) ? PagesPort : PagesPorts + server.Number)}";
+
+    private void AddOwnership()
+    {
+        var service = Add(_layout.Ownership);
+        UseImage(service, "operator");
+        service.Restart = "on-failure";
+        service.Command = ["create", "--wait", "120", "--groups", $"{deployment.Application.Groups}", $"--service-id={_serviceId}"];
+        service.DependsOn["sql-a"] = ComposeService.Healthy;
+    }
 
     private void AddOperator()
     {
-        var networks = On("site-a", "site-b", "intersite");
-        if (IsHere("a"))
-            Add("ownership", "operator",
-                [
-                    .. Image("operator"), "restart: on-failure",
-                    $"command: [create, --wait, \"120\", --groups, \"{deployment.Application.Groups}\", "
-                        + $"{Text($"--service-id={deployment.Application.ServiceId}")}]",
-                    After([.. StoresOf("a"), "etcd-a"]), networks, Elsewhere(),
-                ]);
-        Add("operator", "operator",
-            [
-                .. Image("operator"), "profiles: [tools]", "user: \"0\"", "working_dir: /backups",
-                $"volumes: [\"./backups:/backups\", \"./secrets/{host ?? "a"}/operator:/secrets:ro\"]", networks, Elsewhere(),
-            ]);
+        var service = Add(SiteLayout.Operator);
+        UseImage(service, "operator");
+        service.Profiles = ["tools"];
+        service.User = "0";
+        service.WorkingDir = "/backups";
+        service.Volumes = [.. OperatorVolumes];
     }
 
-    /// <summary>Adds the containers of <c>upkeep.yml</c>, and the steward, which is an operator.</summary>
     private void AddUpkeep()
     {
-        var folders = Sites.Append(Witness).Where(IsHere).Select(site => $"\"./secrets/{site}:/secrets/{site}\"");
-        Extend("upkeep.yml", "certificates", "certificates", $"volumes: [{string.Join(", ", folders)}]");
-        if (host is not null) Extend("upkeep.yml", "starter", "starter", $"environment: {{ PROJECT: {deployment.Name}-{host} }}");
-        if (host == Witness) return;
-        Add("steward", "steward",
-            [
-                .. Image("operator"), "environment:", $"  SITES: {host ?? string.Join(' ', Sites)}",
-                "  EVERY_MINUTES: ${BACKUP_EVERY_MINUTES:-1440}", "  KEPT: ${BACKUPS_KEPT:-14}",
-                $"  WATCHED: {string.Join(' ', Sites.Select(Watched))}",
-                $"volumes: [\"./backups:/backups\", \"./secrets/{host ?? "a"}/operator:/secrets:ro\", \"stopping:/stopping\",",
-                $"  \"./{DeploymentFiles.Hidden}/probe:/usr/local/bin/probe:ro\"]", On("site-a", "site-b", "intersite"), Elsewhere(),
-            ]);
+        Add("certificates", "upkeep.yml").Volumes = [.. Places.Where(IsHere).Select(site => $"./secrets/{site}:/secrets/{site}")];
+        if (host is not null) Add("starter", "upkeep.yml").Environment["PROJECT"] = $"{deployment.Name}-{host}";
+    }
+
+    private void AddSteward()
+    {
+        var service = Add(SiteLayout.Operator with { Name = "steward", Template = "steward" });
+        UseImage(service, "operator");
+        service.Environment["SITES"] = host ?? string.Join(' ', Sites);
+        service.Environment["EVERY_MINUTES"] = "${BACKUP_EVERY_MINUTES:-1440}";
+        service.Environment["KEPT"] = "${BACKUPS_KEPT:-14}";
+        service.Environment["WATCHED"] = string.Join(' ', Sites.Select(site => string.Join(',', Watched(site))));
+        service.Volumes = [.. OperatorVolumes, "stopping:/stopping", $"./{Hidden}/probe:/usr/local/bin/probe:ro"];
     }
 
     /// <summary>A site as <c>start/steward</c> takes it: its gateway, and all its silos.</summary>
-    private string Watched(string site) => string.Join(',',
-    [
-        host is null ? $"gateway-{site}:8090" : $"{AddressOf(site)}:8090",
-        .. Silos.Select(n => $"{AddressOf(site, n)}:{SiloPorts + (host is null ? 1 : n)}"),
-    ]);
+    private IEnumerable<string> Watched(string site) => host is null
+        ? [$"gateway-{site}:{AdminPort}", .. _layout.SilosOf(site).Select(silo => $"{silo.Address}:{SiloPorts + 1}")]
+        : [$"{AddressOf(site)}:{AdminPort}", .. _layout.SilosOf(site).Select(silo => $"{AddressOf(site)}:{SiloPorts + silo.Number}")];
 
     private void AddMonitoring()
     {
-        foreach (var service in (string[])["prometheus", "alertmanager", "grafana", "traces"])
-        {
-            _services.Append("  ").Append(service).Append(":\n    extends: { file: .activeactive/monitoring.yml, service: ")
-                .Append(service).Append(" }\n    depends_on: !reset {}\n");
-            if (host is not null) _services.Append("    networks: !reset []\n");
-            if (service == "prometheus" && host is not null)
-                _services.Append("    ").Append(Elsewhere()).Append("\n    command: [--config.file=/etc/prometheus/")
-                    .Append(ScrapeTargets.FileOf(host))
-                    .Append(", --storage.tsdb.retention.time=7d, \"--web.external-url=http://127.0.0.1:19090\"]\n");
-            if (service == "prometheus" && host == "b") _services.Append("    volumes: [\"./secrets/b/prometheus:/secrets:ro\"]\n");
-            // The template takes them from .env, which is kept in git.
-            if (service == "alertmanager") _services.Append("    environment: !reset {}\n    env_file: settings/alerts.env\n");
-            _services.Append('\n');
-            if (service != "traces") _volumes.Add(service);
-        }
+        var prometheus = AddMonitor("prometheus");
+        var alertmanager = AddMonitor("alertmanager");
+        AddMonitor("grafana");
+        AddMonitor("traces");
+        _file.Volumes.AddRange("prometheus", "alertmanager", "grafana");
+
+        // The template takes the webhooks from .env, which is kept in git.
+        alertmanager.Tags["environment"] = ComposeService.Reset;
+        alertmanager.EnvFiles = [new("settings/alerts.env", IsRequired: true)];
+        if (host is null) return;
+
+        prometheus.ExtraHosts = [.. OtherHosts(host)];
+        prometheus.Command =
+        [
+            $"--config.file=/etc/prometheus/{ScrapeTargets.FileOf(host)}", "--storage.tsdb.retention.time=7d",
+            "--web.external-url=http://127.0.0.1:19090",
+        ];
+        if (host == "b") prometheus.Volumes = ["./secrets/b/prometheus:/secrets:ro"];
     }
 
-    private void Add(string name, string template, params string?[] lines) => Extend("tls.yml", name, template, lines);
-
-    private void Extend(string file, string name, string template, params string?[] lines)
+    private ComposeService AddMonitor(string name)
     {
-        _services.Append("  ").Append(name).Append(":\n    extends: { file: .activeactive/").Append(file).Append(", service: ")
-            .Append(template).Append(" }\n");
-        foreach (var line in lines.OfType<string>()) _services.Append("    ").Append(line).Append('\n');
-        _services.Append('\n');
+        var service = Add(name, "monitoring.yml");
+        service.Tags["depends_on"] = ComposeService.Reset;
+        if (host is not null) service.Tags["networks"] = ComposeService.Reset;
+        return service;
+    }
+
+    /// <summary>Gives a silo, front end or gateway its image, the user's files of settings, and the service id.</summary>
+    private void UseProgram(ComposeService service, string kind, string site, string serviceIdKey)
+    {
+        UseImage(service, kind);
+        service.EnvFiles = [new($"settings/{kind}.env", IsRequired: true), new($"settings/{kind}-{site}.env", IsRequired: false)];
+        service.Environment[Prefix + serviceIdKey] = _serviceId;
     }
 
     /// <summary>Only the first service of an image builds it. By the label, <c>update</c> finds the ones that it has replaced.</summary>
-    private string?[] Image(string stage, string context = DeploymentFiles.Hidden) =>
-    [
-        $"image: {deployment.Name}-{stage}",
-        _built.Add(stage) ? $"build: {{ context: {context}, target: {stage}, labels: [activeactive.deployment={deployment.Name}] }}" : null,
-    ];
-
-    private string Data(string volume, string path)
+    private void UseImage(ComposeService service, string stage, string context = Hidden)
     {
-        _volumes.Add(volume);
-        return $"volumes: [\"{volume}:{path}\"]";
+        service.Image = $"{deployment.Name}-{stage}";
+        if (_built.Add(stage)) service.Build = new(context, stage, $"activeactive.deployment={deployment.Name}");
     }
 
-    /// <summary>One machine keeps the sites apart by networks. A host has only one site.</summary>
-    private string? On(params string[] networks) => host is null ? $"networks: [{string.Join(", ", networks)}]" : null;
-
-    private string? Publish(params (int Published, int Own)[] ports) => host is null ? null
-        : $"ports: [{string.Join(", ", ports.Select(port => $"\"{AddressOf(host)}:{port.Published}:{port.Own}\""))}]";
-
-    /// <summary>The names of the other hosts' services, which their certificates have.</summary>
-    private string? Elsewhere()
+    private void Publish(ComposeService service, int published, int target)
     {
-        if (host is null) return null;
-        var names = from site in Sites.Append(Witness)
-                    where site != host
-                    from service in site == Witness ? ["etcd-w"] : ServicesOf(site)
-                    select $"\"{service}:{AddressOf(site)}\"";
-        return $"extra_hosts: [{string.Join(", ", names)}]";
+        if (host is not null) service.Ports.Add($"{AddressOf(host)}:{published}:{target}");
     }
-
-    private IEnumerable<string> ServicesOf(string site) =>
-    [
-        $"sql-{site}", $"store-{site}", $"hub-{site}", $"hub-redis-{site}", $"etcd-{site}", $"gateway-{site}", $"front-{site}",
-        .. Silos.Select(n => $"silo-{site}-{n}"),
-    ];
 }

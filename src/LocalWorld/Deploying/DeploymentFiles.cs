@@ -28,7 +28,7 @@ internal static class DeploymentFiles
             ["activeactive"] = Templates.Read("application/activeactive"),
             ["faults"] = Templates.Read("application/faults"),
             [$"{Hidden}/check-folder"] = Templates.Read("application/check-folder"),
-            [$"{Hidden}/Dockerfile"] = Templates.Dockerfile(deployment),
+            [$"{Hidden}/Dockerfile"] = DockerfileStages.Of(deployment),
             [$"{Hidden}/make-secrets"] = Templates.Read("make-secrets"),
             [$"{Hidden}/probe"] = Templates.Read("probe"),
             [$"{Hidden}/variables"] = Variables(deployment),
@@ -91,7 +91,7 @@ internal static class DeploymentFiles
     {
         var choices = deployment.Choices;
         if (choices.Target == DeploymentTarget.OneMachine) files["compose.yml"] = new ComposeLayout(deployment, null).Write();
-        else foreach (var host in Sites.Append("w")) files[$"host-{host}.yml"] = new ComposeLayout(deployment, host).Write();
+        else foreach (var host in SiteLayout.Places) files[$"host-{host}.yml"] = new ComposeLayout(deployment, host).Write();
         files["update"] = Templates.Read("application/update-compose");
         files[".env"] = $"""
             # The addresses on which the application, and the consoles and dashboards, are published. 0.0.0.0 is every address.
@@ -124,7 +124,7 @@ internal static class DeploymentFiles
         files.Remove($"{Hidden}/prometheus/prometheus.yml");
         files.Remove($"{Hidden}/prometheus/prometheus.tls.yml");
         foreach (var host in choices.Target == DeploymentTarget.OneMachine ? (string?[])[null] : [.. Sites])
-            files[$"{Hidden}/prometheus/{ScrapeTargets.FileOf(host)}"] = ScrapeTargets.Write(choices, host);
+            files[$"{Hidden}/prometheus/{ScrapeTargets.FileOf(host)}"] = ScrapeTargets.Write(deployment.Layout(), host);
 
         void Adapt(string file) =>
             files[$"{Hidden}/{file}"] = MachineSlot.Shift(Templates.Adapt(Templates.Read(file), values, unused), deployment.Slot);

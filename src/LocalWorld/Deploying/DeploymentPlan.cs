@@ -23,6 +23,10 @@ internal sealed partial record DeploymentPlan(
     /// <summary>Its hub's kind; null if it needs none.</summary>
     public string? Hub() => Application.NeedsHub ? Choices.Hub : null;
 
+    /// <summary>Its containers, if it runs on Compose.</summary>
+    public SiteLayout Layout() => new(
+        Choices.Silos, Choices.Store == DeploymentChoices.Redis, Hub() is { } hub ? [hub] : [], FrontProgram is not null, Slot);
+
     /// <summary>The stages of its Dockerfile.</summary>
     public string[] Images() => FrontProgram is null ? ["silo", "gateway", "operator"] : ["silo", "front", "gateway", "operator"];
 
@@ -46,7 +50,7 @@ internal sealed partial record DeploymentPlan(
         static string Shorten(string text, int length) => text[..Math.Min(text.Length, length)].TrimEnd('-');
     }
 
-    /// <summary>A text as one value of YAML or a Dockerfile, whatever it has in it.</summary>
+    /// <summary>A text as one value of a Dockerfile or a message, whatever it has in it.</summary>
     public static string Quote(string text) => JsonSerializer.Serialize(text);
 
     /// <summary>Why this must not be deployed, each with its remedy.</summary>

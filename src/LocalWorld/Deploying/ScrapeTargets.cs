@@ -1,3 +1,4 @@
+using YamlDotNet.Serialization;
 using static ActiveActive.LocalWorld.Deploying.DeploymentChoices;
 
 namespace ActiveActive.LocalWorld.Deploying;
@@ -10,30 +11,44 @@ internal static class ScrapeTargets
     /// <param name="host">The site whose host it runs on; null for one machine.</param>
     public static string FileOf(string? host) => host is null ? "prometheus.tls.yml" : $"prometheus.{host}.yml";
 
-    public static string Write(DeploymentChoices choices, string? host)
+    /// <summary>The shop's configuration, with other targets.</summary>
+    public static string Write(SiteLayout layout, string? host)
     {
         IReadOnlyList<string> sites = host is null ? Sites : [host];
-        var silos = sites.SelectMany(site => Enumerable.Range(1, choices.Silos).Select(number => $"silo-{site}-{number}"));
-        return $$"""
-            global:{{Templates.Read("prometheus/prometheus.tls.yml").Split("global:")[1].Split("\n# Discovered")[0]}}
-            scrape_configs:
-              - job_name: silo
-                scheme: https
-                tls_config: { ca_file: /secrets/services.pem, server_name: silo }
-                static_configs:
-            {{Targets(silos, 8081)}}
-              - job_name: gateway
-                scheme: https
-                tls_config: { ca_file: /secrets/services.pem, server_name: gateway }
-                static_configs:
-            {{Targets(sites.Select(site => $"gateway-{site}"), 8090)}}
-              - job_name: etcd
-                static_configs:
-            {{Targets(sites.Append("w").Select(site => $"etcd-{site}"), ArbiterPort)}}
+        var configuration = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build()
+            .Deserialize<Dictionary<string, object>>(Templates.Read("prometheus/prometheus.tls.yml"));
+        configuration["scrape_configs"] = new[]
+        {
+            SecuredJob("silo", Targets(sites, ContainerKind.Silo, 8081)),
+            SecuredJob("gateway", Targets(sites, ContainerKind.Gateway, SiteLayout.AdminPort)),
+            new YamlMap
+            {
+                ["job_name"] = "etcd",
+                ["static_configs"] = Targets([.. sites, SiteLayout.Witness], ContainerKind.Arbiter, ArbiterPort),
+            },
+        };
+        return Yaml.Write(header: null, configuration);
 
-            """;
+        YamlMap[] Targets(IEnumerable<string> places, ContainerKind kind, int port) =>
+        [
+            .. from site in places
+               from container in layout.ContainersOf(site)
+               where container.Kind == kind
+               select Target(container.Name, site, port),
+        ];
     }
 
-    private static string Targets(IEnumerable<string> services, int port) => string.Join('\n', services.Select(
-        service => $"      - {{ targets: ['{service}:{port}'], labels: {{ instance: {service}, site: {service.Split('-')[1]} }} }}"));
+    private static YamlMap SecuredJob(string name, YamlMap[] targets) => new()
+    {
+        ["job_name"] = name,
+        ["scheme"] = "https",
+        ["tls_config"] = new YamlMap { ["ca_file"] = "/secrets/services.pem", ["server_name"] = name },
+        ["static_configs"] = targets,
+    };
+
+    private static YamlMap Target(string name, string site, int port) => new()
+    {
+        ["targets"] = new[] { $"{name}:{port}" },
+        ["labels"] = new YamlMap { ["instance"] = name, ["site"] = site },
+    };
 }

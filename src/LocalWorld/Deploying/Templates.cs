@@ -57,28 +57,9 @@ internal static partial class Templates
         }
     }
 
-    /// <summary>The shop's Dockerfile without its first stage, which compiles: the programs are published already.</summary>
-    public static string Dockerfile(DeploymentPlan deployment)
-    {
-        var text = Read("Dockerfile").Replace("--from=build /programs/", "programs/", StringComparison.Ordinal)
-            .Replace("deploy/probe", "probe", StringComparison.Ordinal);
-        var stages = text.Split("\n\n")[1..];
-        // The application comes last: a new release then builds no other stage again.
-        var (silo, others) = (stages[0], stages[1..]);
-        string[] front = deployment.FrontProgram is { } program ? [StageOf("front", "Front", program)] : [];
-        return string.Join("\n\n", [.. others.Select(s => s.TrimEnd()), StageOf("silo", "Silo", deployment.SiloProgram), .. front]) + "\n";
-
-        string StageOf(string name, string folder, string assembly) => silo.Replace("AS silo", $"AS {name}", StringComparison.Ordinal)
-            .Replace("COPY programs/Silo .", CopyProgram(folder), StringComparison.Ordinal)
-            .Replace("\"Silo.dll\"", DeploymentPlan.Quote(assembly), StringComparison.Ordinal);
-    }
-
-    private static string CopyProgram(string folder) => $"""
-        COPY programs/{folder} .
-        # Only the processor that they were compiled for can load these.
-        COPY programs/Precompiled/{folder} /precompiled
-        RUN images=/precompiled/$(uname -m) && if [ -d "$images" ]; then cp -R "$images/." .; fi && rm -r /precompiled
-        """;
+    /// <summary>An image with the digest that <c>deploy/pin-images</c> has given it in one of the shop's files, if any.</summary>
+    public static string Pinned(string path, string image) =>
+        image + Regex.Match(Read(path), $"(?<={Regex.Escape(image)})@sha256:[0-9a-f]+").Value;
 
     [GeneratedRegex(@"^(?<indent> +)(?<key>[A-Z][a-z]\w*?__[\w-]+|OTEL_\w+): (?<value>.*)$")]
     private static partial Regex Setting();
