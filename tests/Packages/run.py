@@ -264,9 +264,8 @@ def install(reader: Reader, feed: Path) -> None:
 
 def check_folders(package: Path) -> None:
     """Programs need different versions of a library. In a shared folder the files' dates decide, so it may start by luck."""
-    files = set(zipfile.ZipFile(package).namelist())
-    programs = [file for file in files if file.endswith(".runtimeconfig.json") and file.replace(".runtimeconfig.json", ".dll") in files]
-    programs = [file for file in programs if "/Client." not in file]  # the others use it as a library
+    # Client and Operator are libraries of the tool too. Only what is published as a program has a list of its dependencies.
+    programs = [file for file in zipfile.ZipFile(package).namelist() if file.endswith(".deps.json")]
     assert len(programs) == len({os.path.dirname(file) for file in programs}), f"programs share a folder in {package.name}: {programs}"
 
 
