@@ -48,7 +48,7 @@ def release(user: User, command: str) -> None:
 def release_blue_green(user: User) -> None:
     """Every block of the guide, with a release that is taken back once."""
     page = "run/blue-green.md"
-    prepare, switch, back, finish = re.findall(r"```\n(.*?)```", (PROJECT / "docs" / page).read_text(), re.S)
+    prepare, switch, back, finish = re.findall(r"```\n(.*?)```", Path(PROJECT, "docs", page).read_text(), re.S)
     user.edit("Orders/Grains.cs", "release 1", "release 2")
     steps = [("site b is updated", prepare, 1), ("callers switch", switch, 2), ("they go back", back, 1), ("they switch again", switch, 2),
              ("site a is updated", finish, 2)]
