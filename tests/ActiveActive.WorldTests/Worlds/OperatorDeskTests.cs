@@ -51,6 +51,7 @@ public sealed partial class OperatorDeskTests(EmbeddedWorld world) : WorldTests(
 
     private Task<(int Code, string Text)> RunAsync(string[] args) => World.Launcher.ClientAsync(args);
 
-    [GeneratedRegex(@"site b's store does not answer: store-b is down \(given up: .*\(for\s+\d+\s+(s|min)\).*client\s+start\s+store-b")]
+    [GeneratedRegex(
+        @"site b's store does not answer: store-b is down \(given up: .*\(for\s+\d+\s+(s|min)\).*activeactive\s+start\s+store-b")]
     private static partial Regex GivenUp();
 }
