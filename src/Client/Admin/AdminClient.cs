@@ -5,7 +5,6 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActiveActive.Client.Shop;
 using ActiveActive.Drills.Clients;
@@ -367,38 +366,3 @@ public sealed class AdminClient : IDisposable
         { Field = problem?.Field };
     }
 }
-
-/// <summary>An operation failed or was refused.</summary>
-public sealed class AdminException(string slug, CallOutcome outcome, string message, Exception? inner = null)
-    : ActiveActiveException(slug, outcome, message, inner)
-{
-    /// <summary>The path of the rejected value in the request; null if unknown.</summary>
-    public string? Field { get; init; }
-}
-
-/// <summary>Serializer contract for requests and for passed-through responses.</summary>
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(JsonElement))]
-[JsonSerializable(typeof(ParkedActRequest))]
-[JsonSerializable(typeof(ConflictReplayRequest))]
-[JsonSerializable(typeof(RepairRequest))]
-internal sealed partial class AdminJson : JsonSerializerContext;
-
-/// <summary>Which parked events to replay or drop.</summary>
-/// <param name="Site">The site that parked them.</param>
-/// <param name="Partition">Partition of one event; null for all.</param>
-/// <param name="Id">Id of one event; null for all.</param>
-/// <param name="After">For all: the cursor from the previous response; empty at first.</param>
-public sealed record ParkedActRequest(string Site, int? Partition, string? Id, string? After);
-
-/// <summary>Which discarded value to reapply.</summary>
-/// <param name="Grain">The grain, <c>type/key</c>.</param>
-/// <param name="State">Name of the state within the grain.</param>
-/// <param name="Id">The conflict.</param>
-public sealed record ConflictReplayRequest(string Grain, string State, string Id);
-
-/// <summary>The body of a repair request.</summary>
-/// <param name="Site">Site that compares itself with the others.</param>
-/// <param name="Partition">The one partition; null for all.</param>
-/// <param name="From">For all: the cursor from an earlier response.</param>
-public sealed record RepairRequest(string Site, int? Partition, int? From);
