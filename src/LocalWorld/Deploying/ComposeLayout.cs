@@ -13,8 +13,6 @@ namespace ActiveActive.LocalWorld.Deploying;
 /// <param name="host">The site whose host this is, <c>w</c> for the witness's; null for one machine with everything.</param>
 internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 {
-    private const int OperationsPort = 8081;
-
     private readonly DeploymentChoices _choices = deployment.Choices;
     private readonly SiteLayout _layout = deployment.Layout();
     private readonly string _serviceId = ComposeDocument.Literal(deployment.Application.ServiceId!);
@@ -146,12 +144,9 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
         foreach (var target in Sites) service.Environment[$"{Prefix}Gateway__Application__{target}"] = string.Join(',', PagesOf(target));
         if (host != "b") return;
 
-        // DNS can fail over only to the same port, so site a's is added. The template's own stay, since callers may use them.
-        // Merged, they would have another order, which Compose takes for another definition.
-        const string Callers = "${PUBLISH_ADDRESS:-127.0.0.1}";
+        // The template's ports are repeated: merged, they would have another order, which Compose takes for another definition.
         const string Operators = "${ADMIN_ADDRESS:-127.0.0.1}";
-        service.Ports.InsertRange(
-            0, $"{Callers}:18080:8080", $"{Callers}:28080:8080", $"{Operators}:28090:8090", $"{Operators}:28100:28100");
+        service.Ports.InsertRange(0, FailoverPort, $"{CallersAddress}:28080:8080", $"{Operators}:28090:8090", $"{Operators}:28100:28100");
         service.Tags["ports"] = ComposeService.Override;
     }
 

@@ -19,7 +19,7 @@ internal static class ScrapeTargets
             .Deserialize<Dictionary<string, object>>(Templates.Read("prometheus/prometheus.tls.yml"));
         configuration["scrape_configs"] = new[]
         {
-            SecuredJob("silo", Targets(sites, ContainerKind.Silo, 8081)),
+            SecuredJob("silo", Targets(sites, ContainerKind.Silo, SiteLayout.OperationsPort)),
             SecuredJob("gateway", Targets(sites, ContainerKind.Gateway, SiteLayout.AdminPort)),
             new YamlMap
             {

@@ -17,7 +17,6 @@ internal static class ShopLayout
 
     private const string Secured = "${SECURITY:-plain}.yml";
     private const string Unsecured = "services.yml";
-    private const string Callers = "${PUBLISH_ADDRESS:-127.0.0.1}";
 
     /// <summary>With every hub: a profile in <c>.env</c> chooses one.</summary>
     private static readonly SiteLayout Layout = new(Silos: 3, HasRedisStore: true, Hubs: [Kafka, Redis], HasFront: false);
@@ -141,7 +140,7 @@ internal static class ShopLayout
         {
             Extends = new(Unsecured, "names"),
             Volumes = [$"./pdns/{site}.conf:/etc/powerdns/pdns.conf:ro"],
-            Ports = [$"{Callers}:{port}:5300/udp", $"{Callers}:{port}:5300/tcp"],
+            Ports = [$"{SiteLayout.CallersAddress}:{port}:5300/udp", $"{SiteLayout.CallersAddress}:{port}:5300/tcp"],
             Networks = { [NetworkOf(site)] = null },
         };
     }
@@ -179,7 +178,7 @@ internal static class ShopLayout
         };
         if (site == "a") return file;
 
-        file.Services["gateway-b"].Ports.Add($"{Callers}:18080:8080");
+        file.Services["gateway-b"].Ports.Add(SiteLayout.FailoverPort);
         file.Services["gateway-b"].Comments["ports"] = "Also on site a's port, since DNS can fail over only to the same one.";
         file.Services["operator"].Extends = new(Secured, "operator-of-host-b");
         file.Services["prometheus"] = new() { Extends = new(Secured, "prometheus-of-host-b") };

@@ -19,7 +19,14 @@ internal sealed record SiteLayout(int Silos, bool HasRedisStore, IReadOnlyList<s
     public const string Intersite = "intersite";
 
     public const int PagesPort = 8080;
+    public const int OperationsPort = 8081;
     public const int AdminPort = 8090;
+
+    /// <summary>The host's address for callers, as Compose interpolates it.</summary>
+    public const string CallersAddress = "${PUBLISH_ADDRESS:-127.0.0.1}";
+
+    /// <summary>Site a's port for callers. Site b's host publishes it too, because DNS can fail over only to the same port.</summary>
+    public const string FailoverPort = CallersAddress + ":18080:8080";
 
     // Silos share their host's address, so each publishes these plus its number.
     public const int SiloPorts = 11110;
