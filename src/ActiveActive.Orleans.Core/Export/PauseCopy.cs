@@ -53,7 +53,7 @@ internal sealed partial class PauseCopy(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await foreach (var _ in _due.Reader.ReadAllAsync(stoppingToken))
-            while (!await TryRefreshAsync(stoppingToken)) await Task.Delay(RetryEvery, time, stoppingToken);
+            await new Polling(time, RetryEvery).UntilAsync(() => TryRefreshAsync(stoppingToken), stoppingToken);
     }
 
     private async Task<bool> TryAsync(Func<Task> call)

@@ -36,8 +36,8 @@ internal sealed class UndeclaredStates(ReplicationPeers peers, NoteKeeper noteKe
 
     private async Task KeepTellingAsync(ISiteLinkPeer peer, GrainType type)
     {
-        do await Task.Delay(Patience, time, stop.Token);
-        while (!await TryTellAsync(peer, type));
+        await Task.Delay(Patience, time, stop.Token);
+        await new Polling(time, Patience).UntilAsync(() => TryTellAsync(peer, type), stop.Token);
     }
 }
 

@@ -10,7 +10,7 @@ internal sealed class ArbiterSites(ISiteList list, SiteId own)
     /// <inheritdoc cref="ISiteList.RemoveAsync"/>
     public async Task RemoveAsync(SiteId site, string by, string reason)
     {
-        if (site == own) throw new ConflictException($"site {site} cannot remove itself: remove it from the other sites, and stop it.");
+        SiteRegistry.RefuseRemovalOfOwnSite(site, own);
         await RequireKnownAsync(site);
         await list.RemoveAsync(site, by, reason);
     }

@@ -59,8 +59,7 @@ internal sealed partial class SiteRegistry(
     /// <exception cref="ActiveActiveException">The store did not answer; safe to retry.</exception>
     public async Task<RegisteredSite> RemoveAsync(SiteId site, string by, string reason)
     {
-        if (site == peers.OwnSite) throw new ConflictException(
-            $"site {site} cannot remove itself: remove it from the other sites, and stop it.");
+        RefuseRemovalOfOwnSite(site, peers.OwnSite);
         if (!(await ListAsync()).Any(s => s.Site == site && (s.IsRegistered || s.Reason == Followed)))
             throw new ConflictException($"site {site} is not registered at site {peers.OwnSite}.");
         if (peers.SiteList is { } list) await list.RemoveAsync(site, by, reason);
@@ -87,6 +86,12 @@ internal sealed partial class SiteRegistry(
                 peer => Enumerable.Range(0, connection.Keys.Count).Select(
                     partition => connection.Store.Inbox.AskForStateAsync(partition, peer))));
         return kept;
+    }
+
+    /// <exception cref="ConflictException">The site is the one that was asked to remove it.</exception>
+    public static void RefuseRemovalOfOwnSite(SiteId site, SiteId own)
+    {
+        if (site == own) throw new ConflictException($"site {site} cannot remove itself: remove it from the other sites, and stop it.");
     }
 
     private async Task<RegisteredSite> RecordAsync(RegisteredSite site)

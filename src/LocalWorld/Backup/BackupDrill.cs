@@ -113,8 +113,7 @@ internal sealed class BackupDrill(int seed, TimeSpan length, ChaosVoice voice, T
     private static GatewayCall Plain(HttpMethod method, int register, JsonObject? body = null) =>
         new() { Method = method, Path = $"/test/plain/backup-{register}", Body = body };
 
-    private TestCaller OnlySiteA(RunningWorld world) =>
-        new(world.Clients.Http, [world.Clients.Addresses.Gateways[LocalSites.Usual[0]]], LocalSites.Usual[0], time);
+    private static TestCaller OnlySiteA(RunningWorld world) => world.Clients.CallerOnlyAt(LocalSites.Usual[0]);
 
     private Attempts FinalAttempts(TestCaller caller) => new(caller, new Pace(new Random(seed), time, SettleWithin), time);
 

@@ -110,9 +110,14 @@ internal sealed class FinalReader(
     private async Task<IReadOnlyList<SiteAnswer>> AnswersAsync(ReplicatedOperation[] reads, CancellationToken cancellationToken)
     {
         var quiet = new Polling(time, timeout, Pause);
-        while (true)
+        var last = await new Polling(time, Pause).UntilAsync(
+            AskAllAsync, round => !round.MayDiffer || silos.Count == 0 || AnswersStored.Check(round.Answers).Count == 0, cancellationToken);
+        return [.. last.Answers.OrderBy(a => a.Key, StringComparer.Ordinal).ThenBy(a => a.Site, StringComparer.Ordinal)
+            .ThenBy(a => a.Source, StringComparer.Ordinal)];
+
+        async Task<(ConcurrentBag<SiteAnswer> Answers, bool MayDiffer)> AskAllAsync()
         {
-            var trusted = quiet.Elapsed <= memoryAge;
+            var mayDiffer = quiet.Elapsed <= memoryAge;
             var answers = new ConcurrentBag<SiteAnswer>();
             var questions = from read in reads from source in Sources(read) select (read, source);
             await questions.ForAllAsync(AtOnce, async (question, cancel) =>
@@ -126,10 +131,7 @@ internal sealed class FinalReader(
                         read.Action == ReplicatedAction.ReadNumber ? ReplicatedClient.NumberOf(answer) : null,
                         ReplicatedClient.VersionOf(answer)));
             }, cancellationToken);
-            if (!trusted || silos.Count == 0 || AnswersStored.Check(answers).Count == 0)
-                return [.. answers.OrderBy(a => a.Key, StringComparer.Ordinal).ThenBy(a => a.Site, StringComparer.Ordinal)
-                    .ThenBy(a => a.Source, StringComparer.Ordinal)];
-            await Task.Delay(Pause, time, cancellationToken);
+            return (answers, mayDiffer);
         }
     }
 

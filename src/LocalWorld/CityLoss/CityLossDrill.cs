@@ -167,10 +167,7 @@ internal sealed class CityLossDrill(RunningWorld world, int seed, ChaosVoice voi
     }
 
     /// <summary>Repeats a call at one site's gateway until it succeeds.</summary>
-    private async Task<JsonNode> AskAsync(string site, GatewayCall call, CancellationToken abort)
-    {
-        var caller = new TestCaller(world.Clients.Http, [world.Clients.Addresses.Gateways[site]], site, time);
-        return (await _runner.AskAsync(caller, call, abort)).Body
+    private async Task<JsonNode> AskAsync(string site, GatewayCall call, CancellationToken abort) =>
+        (await _runner.AskAsync(world.Clients.CallerOnlyAt(site), call, abort)).Body
             ?? throw new StepFailedException($"site {site} answers {call.Method} {call.Path} without a body.");
-    }
 }

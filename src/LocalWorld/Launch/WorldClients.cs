@@ -40,6 +40,9 @@ internal sealed class WorldClients : IDisposable
     /// <summary>A new caller in a site, for a recorded client: it makes single attempts.</summary>
     public TestCaller CallerAt(string site) => new(Http, Addresses.From(site), site, _time);
 
+    /// <summary>A new caller that never fails over to another site's gateway.</summary>
+    public TestCaller CallerOnlyAt(string site) => new(Http, [Addresses.Gateways[site]], site, _time);
+
     /// <summary>A new caller for each site.</summary>
     public IReadOnlyDictionary<string, TestCaller> Callers() => Addresses.Sites.ToDictionary(site => site, CallerAt);
 
