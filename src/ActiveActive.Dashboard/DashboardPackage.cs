@@ -27,8 +27,7 @@ internal sealed class DashboardPackage : ISiloPackage
         silo.Services.AddHostedService(services =>
             ActivatorUtilities.CreateInstance<DashboardCollector>(
                 services, audience, () => (ILifecycleParticipant<ISiloLifecycle>)collector.ImplementationFactory!(services)));
-        silo.Services.AddSingleton(new OperatorsPage(
-            pages => pages.MapLazily("/dashboard", dashboard => dashboard.MapOrleansDashboard("/dashboard").TellSilos())));
+        silo.Services.AddSingleton(OperatorsPage.Lazy("/dashboard", pages => pages.MapOrleansDashboard("/dashboard").TellSilos()));
     }
 
     /// <summary>The dashboard's filter costs a call as much when it times nothing.</summary>

@@ -7,9 +7,4 @@ namespace ActiveActive.Silo;
 /// <summary>
 /// Tells the silo that librdkafka is there. The transport is in <c>ActiveActive.EventHubs</c>, which released programs use by itself.
 /// </summary>
-internal sealed class KafkaPackage : ISiloPackage
-{
-    public void AddTo(ISiloBuilder silo, SiloSettings settings)
-    {
-    }
-}
+internal sealed class KafkaPackage;

@@ -11,20 +11,12 @@ namespace ActiveActive.Silo;
 /// </summary>
 /// <remarks>This way a site whose store is down reports "not applied", and a gateway can fail the call over at once.</remarks>
 internal sealed partial class GuardedGrainStorage(
-    IGrainStorage inner, IConnectionMultiplexer store, StoreConnections connections, ILogger<GuardedGrainStorage> logger) : IGrainStorage
+    IGrainStorage inner, IConnectionMultiplexer store, StoreConnections connections, ILogger<GuardedGrainStorage> logger)
+    : NotedGrainStorage
 {
     private const string ServerError = $"{nameof(StackExchange)}.{nameof(StackExchange.Redis)}.{nameof(RedisServerException)}: ";
 
-    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        CallEffects.OfRead(ReadAsync(stateName, grainId, grainState));
-
-    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        CallEffects.OfWrite(ChangeAsync(() => inner.WriteStateAsync(stateName, grainId, grainState)));
-
-    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        CallEffects.OfWrite(ChangeAsync(() => inner.ClearStateAsync(stateName, grainId, grainState)));
-
-    private async Task ReadAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    protected override async Task ReadAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         RequireConnection();
         try
@@ -39,12 +31,12 @@ internal sealed partial class GuardedGrainStorage(
         }
     }
 
-    private async Task ChangeAsync(Func<Task> change)
+    protected override async Task ReplaceAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, bool clears)
     {
         RequireConnection();
         try
         {
-            await change();
+            await (clears ? inner.ClearStateAsync(stateName, grainId, grainState) : inner.WriteStateAsync(stateName, grainId, grainState));
         }
         catch (RedisStorageException error)
             when (ServerAnswer(error.Message) is { } answer && StoreFailures.OutcomeOf(answer) == CallOutcome.NotApplied)

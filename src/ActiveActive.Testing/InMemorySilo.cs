@@ -1,9 +1,7 @@
 using System.Diagnostics.Metrics;
-using ActiveActive.Arbitration;
 using ActiveActive.Operations;
-using ActiveActive.Replication;
 using ActiveActive.Silo;
-using ActiveActive.Silo.Import;
+using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
@@ -29,36 +27,12 @@ internal static class InMemorySilo
     /// <param name="host">The silo's.</param>
     /// <param name="settings">Its settings.</param>
     /// <param name="time">Its clock.</param>
-    /// <param name="startGrace">See <see cref="StrongStateOptions.StartGrace"/>.</param>
+    /// <param name="startGrace">See <see cref="InMemorySilos.SetStartGrace"/>.</param>
     public static void AddTo(SiloHostBuilder host, SiloSettings settings, TimeProvider time, TimeSpan startGrace)
     {
         host.AddSilo(settings, time);
         host.Services.ConfigureOpenTelemetryMeterProvider(KeepOwnMetrics);
-        host.Services.Configure<StrongStateOptions>(strong => strong.StartGrace = startGrace);
-    }
-
-    /// <summary>Completes once a silo's store has all that it may be missing from another site.</summary>
-    public static async Task WhenCompleteAsync(IServiceProvider silo, SiteId other, CancellationToken cancellationToken)
-    {
-        var store = silo.GetService<StoreConnection>()?.Store;
-        for (var partition = 0; partition < store?.Keys.Count; partition++)
-            while ((await store.Inbox.ReadAsync(partition, other, cancellationToken).ConfigureAwait(false)).NeedsState)
-                await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>Completes once a silo knows the other sites' storage providers and imports.</summary>
-    public static async Task WhenInformedAsync(IServiceProvider silo, CancellationToken cancellationToken)
-    {
-        while (!silo.GetRequiredService<PeerInventories>().AreKnown || !silo.GetRequiredService<PeerImports>().AreKnown)
-            await Task.Delay(TestSites.Pause, cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>Completes once a silo has seen all that run.</summary>
-    public static async Task WhenAcquaintedAsync(IServiceProvider silo, CancellationToken cancellationToken)
-    {
-        var engine = silo.GetRequiredService<IOwnership>();
-        while (!engine.Format.IsKnown)
-            await Task.WhenAll(engine.Locator.RefreshAsync(), Task.Delay(TestSites.Pause, cancellationToken)).ConfigureAwait(false);
+        InMemorySilos.SetStartGrace(host.Services, startGrace);
     }
 
     /// <summary>A silo that is merely slow on a busy machine must not count as dead. The others must stay below that of a call.</summary>

@@ -191,7 +191,7 @@ public sealed class TestSites : IAsyncDisposable
     private void Between(string one, string other, Action<VolatileNetwork> change)
     {
         if (one == other) throw new ArgumentException("name two different sites.", nameof(other));
-        change(_world.Links.Networks.Between(this[one].Id, this[other].Id));
+        change(_world.LinkNetworks.Between(this[one].Id, this[other].Id));
         change(_world.Hubs.Between(this[one].Id, this[other].Id));
     }
 }

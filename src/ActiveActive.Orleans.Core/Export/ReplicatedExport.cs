@@ -1,6 +1,5 @@
 using System.Reflection;
 using ActiveActive.Arbitration;
-using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
@@ -59,7 +58,7 @@ internal sealed class ReplicatedExport(
         return keys.Count < PageGrains ? null : keys[^1];
     }
 
-    private bool HasImported(MergedValue value) => former.Sites.Any(site => MergedClass.IsImported(value, site));
+    private bool HasImported(StoredClass value) => former.Sites.Any(value.IsImported);
 
     private async Task<bool?> CarryAsync(ExportStep step, ExportRoute route, GrainId grain, string key)
     {
@@ -68,7 +67,7 @@ internal sealed class ReplicatedExport(
                 ? null : throw new StateNotKeptException(route.Refusal!);
         if (await ReadAsync(route, key) is not { } value) return null;
         // It would replace a row whose data it lacks.
-        if (!former.Sites.All(site => MergedClass.IsImported(value, site)))
+        if (!former.Sites.All(value.IsImported))
         {
             if (step.Pass != ExportPass.Prepare)
             {
@@ -85,15 +84,14 @@ internal sealed class ReplicatedExport(
             .Invoke(this, BindingFlags.DoNotWrapExceptions, null, [step, route, grain, value], null)!;
     }
 
-    private Task<bool?> CarryStateAsync<T>(ExportStep step, ExportRoute route, GrainId grain, MergedValue value) where T : class
+    private Task<bool?> CarryStateAsync<T>(ExportStep step, ExportRoute route, GrainId grain, StoredClass value) where T : class
     {
         var of = services.GetRequiredService<MergedClass>().Of<T>(ReplicatedParameters.AddsUp(route.Parameter!));
-        return MergedClass.IsThere(value)
-            ? writer.WriteAsync(step, route, grain, of.Read(value)) : writer.ClearAsync<T>(step, route.Row!, grain);
+        return value.Read(of) is { } state ? writer.WriteAsync(step, route, grain, state) : writer.ClearAsync<T>(step, route.Row!, grain);
     }
 
     /// <returns>Null if it was never written.</returns>
-    private async Task<MergedValue?> ReadAsync(ExportRoute route, string key)
+    private async Task<StoredClass?> ReadAsync(ExportRoute route, string key)
     {
         var (record, isSound) = await _connection!.Store.Digests.ReadCheckedAsync(key);
         var schema = ReplicatedStateMapper.SchemaOf(route.Parameter!, route.Parameter!.GetCustomAttribute<ReplicatedStateAttribute>()!);
@@ -101,6 +99,6 @@ internal sealed class ReplicatedExport(
         return !isSound ? throw new FormatException("it is damaged: 'activeactive repair' gets it from the other site")
             : record.Schema > schema ? throw new FormatException($"its schema {record.Schema} is newer than this silo's {schema}")
             : record.Version == 0 ? null
-            : Causal<MergedValue>.Decode(record.State, limits.Decoding, isOlder: record.Schema < schema).Value;
+            : new StoredClass(record.State, limits, isOlder: record.Schema < schema);
     }
 }

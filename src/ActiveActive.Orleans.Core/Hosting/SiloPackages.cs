@@ -18,7 +18,8 @@ internal sealed class SiloPackages(IServiceCollection services) : IConfiguration
     ];
 
     /// <summary>Call before Orleans is added, which looks for grains in the assemblies that are loaded by then.</summary>
-    public static ISiloPackage[] Load() => [.. Present.Select(name => NamedProviders.Create<ISiloPackage>(Kind, name)!)];
+    /// <remarks>A package that only brings a library registers a class that is no <see cref="ISiloPackage"/>.</remarks>
+    public static ISiloPackage[] Load() => [.. Present.Select(name => NamedProviders.Create<object>(Kind, name)).OfType<ISiloPackage>()];
 
     public static bool Has(string package) => Present.Contains(package);
 

@@ -96,4 +96,8 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
 
 /// <summary>A host's page that requires the key.</summary>
 /// <param name="Map">Maps it.</param>
-internal sealed record OperatorsPage(Action<IEndpointRouteBuilder> Map);
+internal sealed record OperatorsPage(Action<IEndpointRouteBuilder> Map)
+{
+    /// <summary>Pages under a path that are built on their first request.</summary>
+    public static OperatorsPage Lazy(string path, Action<IEndpointRouteBuilder> map) => new(pages => pages.MapLazily(path, map));
+}

@@ -36,6 +36,9 @@ internal sealed class InMemoryWorld : IAsyncDisposable
     /// <summary>How the sites' silos call each other.</summary>
     public VolatileLinks Links { get; }
 
+    /// <summary>The networks under <see cref="Links"/>.</summary>
+    public VolatileNetworks LinkNetworks => Links.Networks;
+
     public VolatileArbiter Arbiter { get; } = new();
 
     /// <summary>That of a far site, if the settings declare one.</summary>

@@ -10,20 +10,8 @@ namespace ActiveActive.Silo;
 /// <param name="activators">Makes the state of a grain that has none.</param>
 /// <param name="deletes">Whether clearing a state deletes its record, and so its ETag.</param>
 internal sealed class SiteGrainStorage(ISiteStates states, IGrainStorageSerializer serializer, IActivatorProvider activators, bool deletes)
-    : IGrainStorage
+    : NotedGrainStorage
 {
-    /// <inheritdoc/>
-    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        CallEffects.OfRead(ReadAsync($"{grainId}/{stateName}", grainState));
-
-    /// <inheritdoc/>
-    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        CallEffects.OfWrite(ReplaceAsync($"{grainId}/{stateName}", grainState, clears: false));
-
-    /// <inheritdoc/>
-    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        CallEffects.OfWrite(ReplaceAsync($"{grainId}/{stateName}", grainState, clears: true));
-
     /// <summary>Callers may not know the types of the store's library.</summary>
     private static async Task<T> TellAsync<T>(Task<T> call)
     {
@@ -38,16 +26,17 @@ internal sealed class SiteGrainStorage(ISiteStates states, IGrainStorageSerializ
         }
     }
 
-    private async Task ReadAsync<T>(string name, IGrainState<T> grainState)
+    protected override async Task ReadAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
-        var stored = await TellAsync(states.ReadAsync(name));
+        var stored = await TellAsync(states.ReadAsync($"{grainId}/{stateName}"));
         grainState.State = stored is { Data.IsEmpty: false }
             ? serializer.Deserialize<T>(stored.Data)! : activators.GetActivator<T>().Create();
         (grainState.ETag, grainState.RecordExists) = (stored?.ETag!, stored is { Data.IsEmpty: false });
     }
 
-    private async Task ReplaceAsync<T>(string name, IGrainState<T> grainState, bool clears)
+    protected override async Task ReplaceAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, bool clears)
     {
+        var name = $"{grainId}/{stateName}";
         var next = clears && deletes
             ? null : new SiteState($"{Guid.NewGuid():N}", clears ? default : serializer.Serialize(grainState.State).ToMemory());
         if (!await TellAsync(states.ReplaceAsync(name, grainState.ETag ?? "", next)))

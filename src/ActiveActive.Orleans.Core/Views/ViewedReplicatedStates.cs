@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using ActiveActive.Crdts;
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
 using ActiveActive.SiteLink;
@@ -35,8 +34,7 @@ internal sealed class ViewedReplicatedStates<T>(
         if (stored.Form.Schema > schema) throw new FormatException($"schema {stored.Form.Schema} is newer than this silo's {schema}.");
         if (!GrainHash.IsSound(stored.Name, new() { Version = stored.Version, State = whole, Digest = stored.Form.Digest }))
             throw new FormatException("it is damaged: 'activeactive repair' gets it from the other site.");
-        var value = Causal<MergedValue>.Decode(whole, limits.Decoding, isOlder: stored.Form.Schema < schema).Value;
-        return (MergedClass.IsThere(value) ? of.Read(value) : null, true);
+        return (new StoredClass(whole, limits, isOlder: stored.Form.Schema < schema).Read(of), true);
     }
 
     public Task<DateTimeOffset?> EndAsync(CancellationToken cancellationToken) => Task.FromResult(_asOf);

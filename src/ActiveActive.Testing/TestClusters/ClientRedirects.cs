@@ -1,4 +1,4 @@
-using ActiveActive.Arbitration;
+using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -28,7 +28,7 @@ internal sealed class ClientRedirects(IOptions<ClientMessagingOptions> messaging
             catch (NotOwnerException redirect)
                 when ((redirect.IsBeforeCall || redirect.IsRejection) && time.GetElapsedTime(began) < messaging.Value.ResponseTimeout)
             {
-                await Task.Delay(RedirectedCalls.Backoff.After(followed), time).ConfigureAwait(false);
+                await Task.Delay(InMemorySilos.RedirectBackoff.After(followed), time).ConfigureAwait(false);
             }
         }
     }

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using ActiveActive.Arbitration;
+using ActiveActive.Silo.InMemory;
 using Orleans.Metadata;
 using Orleans.Runtime.Diagnostics;
 
@@ -59,11 +59,9 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
 
     public void Dispose() => _ofSiteA?.Dispose();
 
-    private static bool IsRelay(IGrainContext activation) => activation.GetComponent<StrongActivation>() is { IsRelay: true };
-
     private Task EndGrain(IGrainContext relay)
     {
-        if (!_endedByTest.Remove(relay) || !IsRelay(relay) || _sites.SiteB is not { } other
+        if (!_endedByTest.Remove(relay) || !InMemorySilos.IsRelay(relay) || _sites.SiteB is not { } other
             || SiloInternals.ActivationsOf(other)(relay.GrainId) is not { } grain) return Task.CompletedTask;
         grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, $"{ByTest} was called."));
         return grain.Deactivated;
@@ -73,7 +71,7 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
     {
         await grain.Deactivated.ConfigureAwait(false);
         foreach (var silo in _sites.SiteA)
-            if (SiloInternals.ActivationsOf(silo)(grain.GrainId) is { } here && IsRelay(here))
+            if (SiloInternals.ActivationsOf(silo)(grain.GrainId) is { } here && InMemorySilos.IsRelay(here))
                 here.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "its grain has ended in the other site"));
     }
 }

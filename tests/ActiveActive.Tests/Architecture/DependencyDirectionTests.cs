@@ -38,7 +38,7 @@ public sealed class DependencyDirectionTests
         var grants = Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.csproj", SearchOption.AllDirectories)
             .SelectMany(file => XDocument.Load(file).Descendants("InternalsVisibleTo"));
 
-        Assert.Equal(68, grants.Count(grant => projects.ContainsKey(grant.Attribute("Include")!.Value)));
+        Assert.Equal(60, grants.Count(grant => projects.ContainsKey(grant.Attribute("Include")!.Value)));
     }
 
     [Theory]
