@@ -20,7 +20,7 @@ internal static class CommandTree
     public static Command FarGroup(Command tree)
     {
         if (Find(tree, "far") is { } existing) return existing;
-        var far = new Command("far", "Inspect the far site, or move strong state there and back.");
+        var far = new Command("far", "Work with the far site.");
         tree.Subcommands.Add(far);
         return far;
     }

@@ -74,6 +74,9 @@ internal sealed class CommonOptions(TextWriter output, TextWriter error, Func<st
 
     public TimeSpan Timeout(ParseResult parsed) => parsed.Time(_timeout);
 
+    /// <summary>What a suggested command needs at its end to reach the same local world as this one.</summary>
+    public string SameWorld(ParseResult parsed) => parsed.GetValue(_world) is { Length: > 0 } folder ? $" --world \"{folder}\"" : "";
+
     public WorldLocator World(ParseResult parsed) => new(new WorldSettings(
         Text(parsed, _world, "ACTIVEACTIVE_WORLD"),
         List(Text(parsed, _gateway, "ACTIVEACTIVE_GATEWAY")),

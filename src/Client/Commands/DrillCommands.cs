@@ -278,7 +278,7 @@ internal static class DrillCommands
         if (IsPractice(report)) console.WriteLine("this was practice: no fault was made, so it says nothing of a loss");
         var why = Text(report, "why");
         console.WriteLine($"{Text(report, "drill")} {Outcome(report)}{(why.Length > 0 ? $": {why}" : "")} "
-            + $"(activeactive drill report {Text(report, "id")} --html FILE)");
+            + $"(to save its report: activeactive drill report {Text(report, "id")} --html FILE)");
     }
 
     private static void PrintVerdicts(IAnsiConsole console, JsonElement report)

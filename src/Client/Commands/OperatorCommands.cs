@@ -180,7 +180,7 @@ internal static class OperatorCommands
 
             console.WriteLine(
                 $"{started.Kind} {started.Target}{processes}: fault {started.Id}, until {started.Until.ToLocalTime():HH:mm:ss}");
-            console.WriteLine($"end it now with: activeactive heal {started.Id}");
+            console.WriteLine($"end it now with: activeactive heal {started.Id}{common.SameWorld(parsed)}");
         });
     }
 

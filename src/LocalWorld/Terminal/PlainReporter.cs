@@ -67,7 +67,8 @@ internal sealed class PlainReporter(TextWriter output, TextWriter errors, TimePr
 
     /// <summary>The first line.</summary>
     internal static string Starting(WorldPlan plan) =>
-        $"starting {(plan.Sites.Count == 2 ? "two" : $"{plan.Sites.Count}")} sites of {plan.Options.Silos} silos, "
+        $"starting {(plan.Sites.Count == 2 ? "two" : $"{plan.Sites.Count}")} sites of "
+        + (plan.Options.Silos == 1 ? "one silo, " : $"{plan.Options.Silos} silos, ")
         + $"profile {plan.Options.Profile}, data in {plan.Folder.Path}";
 
     /// <summary>Where to look: one line per address.</summary>

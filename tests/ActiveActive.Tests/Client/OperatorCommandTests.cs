@@ -63,6 +63,17 @@ public sealed class OperatorCommandTests : ClientTests
     }
 
     [Fact]
+    public async Task Fault_InANamedWorld_AdvisesToHealThatWorld()
+    {
+        await using var admin = await StubAdmin.StartAsync();
+        Publish(admin);
+
+        var said = await OkAsync("pause", "a-1", "--world", Folder);
+
+        Assert.Contains($"activeactive heal f1 --world \"{Folder}\"", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Heal_ByTargetOrAll_EndsTheActiveOnes()
     {
         await using var admin = await StubAdmin.StartAsync();

@@ -338,6 +338,15 @@ public sealed class DoctorTests
         Assert.Equal(["SiteDown", "LinkDown"], effect.Kinds);
     }
 
+    [Fact]
+    public void AConcernThatSilosHaveTwice_NamesEachOnce()
+    {
+        ProcessCheckup Lost(string silo) => new(silo, Now, [new("SiloLost", "", "died", "look", IsCurrent: true, TimeSpan.Zero)]);
+        SiteCheckup[] checkups = [new("a", Now, Now, [Lost("a-1"), Lost("a-1"), Lost("a-3"), Lost("a-3")])];
+
+        Assert.Equal("a-1 (like a-3) died", Assert.Single(Diagnosis.Of(World() with { Checkups = checkups })).What);
+    }
+
     [Theory]
     [InlineData(2, 1)]
     [InlineData(40, 2)]

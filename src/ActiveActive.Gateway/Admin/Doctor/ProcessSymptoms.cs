@@ -25,8 +25,8 @@ internal static class ProcessSymptoms
         {
             Told[] all = [.. same.OrderBy(t => t.Process, StringComparer.Ordinal)];
             var (site, process, concern) = all[0];
-            var who = (process.Length == 0 ? $"site {site}" : process)
-                + (all.Length > 1 ? $" (like {string.Join(", ", all.Skip(1).Select(t => t.Process))})" : "");
+            string[] others = [.. all.Select(t => t.Process).Distinct().Skip(1)];
+            var who = (process.Length == 0 ? $"site {site}" : process) + (others.Length > 0 ? $" (like {string.Join(", ", others)})" : "");
             yield return new(SignOf(concern.Kind), site, $"{who} {concern.What}", concern.Remedy)
             {
                 Kind = concern.Kind, IsNote = !concern.IsCurrent, Process = process,
