@@ -159,6 +159,8 @@ MUTANTS = [
            "Waiting == 0", "(MUTANT || CODE)"),
     Mutant("S26-starves-a-handover", "Pacer_ThousandsOfSendersWait", f"{STRONG}/Storage/Waiting/Pacer.cs",
            "sender == Deactivations", "!MUTANT && CODE"),
+    Mutant("S9-ticks-after-a-handover", "Race_GroupIsHandedOverAfterAReminder", f"{STRONG}/Core/Admission/GroupAdmission.cs",
+           "IsServedBy(holder, silo, now)", "(MUTANT || CODE)"),
     Mutant("S12-forgets-a-slow-call", "Race_EarlierCallIsSlowToComeBack", f"{STRONG}/Core/Admission/Departure.cs",
            "(null, !IsEarlier(call))", "(MUTANT ? _lookedAt : null, !IsEarlier(call))"),
     Mutant("S16-replays-into-the-snapshot", "Activation_AfterASnapshot", f"{SILO}/Journals/EventJournal.cs",

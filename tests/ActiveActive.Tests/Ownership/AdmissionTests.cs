@@ -46,6 +46,20 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public void Race_GroupIsHandedOverAfterAReminderWasFoundDue_OnlyTheNextHolderFiresIt()
+    {
+        var former = _silo.Holder;
+        var departure = Depart(active: 0);
+        Assert.Equal(DepartureStep.Done, Look(departure, 0));
+        Assert.True(_silo.Ownership.HandOver(Group, B, _silo.Now));
+        _silo.Run(TimeSpan.FromMilliseconds(200));
+
+        departure.End();
+
+        Assert.False(_group.TryBeginTick(_silo.Ownership, former, _silo.Now));
+    }
+
+    [Fact]
     public void Race_LeavingGrainWaitsForOneWhoseLaterCallWaitsForTheGroup_ThatCallIsServed()
     {
         var departure = Depart(active: 1);
@@ -102,8 +116,8 @@ public sealed class AdmissionTests
     [Fact]
     public void Race_StoppingSilosGrainCallsAGroupWithoutGrains_IsServedUntilAllHaveLeft()
     {
-        var busy = new GroupAdmission(new(1), Patience);
-        Assert.True(busy.TryBeginTick());
+        var busy = new GroupAdmission(Group, Patience);
+        Assert.True(busy.TryBeginTick(_silo.Ownership, _silo.Holder, _silo.Now));
         var departure = new Departure([_group, busy], Since, _silo.Now, Patience);
         Assert.Equal(DepartureStep.GoOn, Look(departure, 100));
         Assert.Equal(ActivationFate.Ends, AtRelay(Earlier).Fate);
@@ -209,7 +223,7 @@ public sealed class AdmissionTests
     {
         var placed = new GroupAdmission(Group, Patience) { Residents = _group };
         Assert.True(placed.TryActivate(_silo.Ownership, Other, _silo.Now));
-        Assert.True(_group.TryBeginTick());
+        Assert.True(_group.TryBeginTick(_silo.Ownership, _silo.Holder, _silo.Now));
         var departure = new Departure([_group, placed], Since, _silo.Now, Patience) { MayStay = placed };
         departure.OnAskedAll(_silo.Now);
         Assert.Equal(DepartureStep.GoOn, Look(departure, 300));

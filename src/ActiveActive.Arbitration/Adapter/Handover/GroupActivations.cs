@@ -69,9 +69,9 @@ internal sealed class GroupActivations(GroupSublease sublease, GroupAdmission ad
 
     /// <inheritdoc cref="GroupAdmission.TryBeginTick"/>
     /// <returns>Null if it may not.</returns>
-    public RunningTick? TryBeginTick() => engine.Change(silo =>
+    public RunningTick? TryBeginTick(HeldGroup held) => engine.Change(silo =>
     {
-        if (!Admission.TryBeginTick()) return null;
+        if (!Admission.TryBeginTick(silo.Machine, held.Holder, silo.Now)) return null;
         var tick = new RunningTick(silo.Now);
         _ticks.Add(tick);
         return tick;

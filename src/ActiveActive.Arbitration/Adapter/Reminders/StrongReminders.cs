@@ -305,9 +305,10 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
             isMore = false;
             foreach (var reminders in Open.Where(r => r.NextAt <= now && Engine.Serves(r.Held)).OrderBy(r => r.NextAt).ToArray())
             {
-                var group = _active.Residents[reminders.Held.Group];
+                var held = reminders.Held;
+                var group = _active.Residents[held.Group];
                 var began = group.WorkBegan;
-                for (var taken = 0; taken < Turn && !(_isHeldBack = !HasRoom) && group.TryBeginTick() is { } running; taken++)
+                for (var taken = 0; taken < Turn && !(_isHeldBack = !HasRoom) && group.TryBeginTick(held) is { } running; taken++)
                 {
                     if (reminders.Take(now, 1) is not [var tick])
                     {

@@ -62,7 +62,9 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         Begins((HolderIn(silo, now) is not null || TakesAsGuest(silo, grain, now)) && Departure?.IsWanted(grain) != false);
 
     /// <summary>Whether a reminder may fire. The group waits for <see cref="OnEnded"/>, or its next holder would fire it again.</summary>
-    public bool TryBeginTick() => Begins(Departure is null);
+    /// <remarks>A whole handover may have passed since the caller found the reminder due under <paramref name="holder"/>.</remarks>
+    public bool TryBeginTick(SiloOwnership silo, GroupHolder holder, MonotonicTime now) =>
+        Begins(Departure is null && IsServedBy(holder, silo, now));
 
     public void OnEnded() => Busy--;
 
@@ -206,6 +208,9 @@ internal sealed class GroupAdmission(GroupId group, TimeSpan servingWait)
         silo.Holders.GetValueOrDefault(group) is { Phase: not HolderPhase.Closed } holder && silo.HasOrExpectsLease(group, now)
             ? holder
             : null;
+
+    private bool IsServedBy(GroupHolder holder, SiloOwnership silo, MonotonicTime now) =>
+        HolderIn(silo, now) == holder && silo.Serves(group, now);
 
     private bool Begins(bool isAdmitted)
     {
