@@ -18,8 +18,9 @@ internal sealed class SiloPackages(IServiceCollection services) : IConfiguration
     ];
 
     /// <summary>Call before Orleans is added, which looks for grains in the assemblies that are loaded by then.</summary>
-    /// <remarks>A package that only brings a library registers a class that is no <see cref="ISiloPackage"/>.</remarks>
-    public static ISiloPackage[] Load() => [.. Present.Select(name => NamedProviders.Create<object>(Kind, name)).OfType<ISiloPackage>()];
+    /// <remarks>Kafka's package only brings a library, so it has nothing to add to a silo.</remarks>
+    public static ISiloPackage[] Load() =>
+        [.. Present.Where(name => name != Packages.Kafka).Select(name => NamedProviders.Create<ISiloPackage>(Kind, name)!)];
 
     public static bool Has(string package) => Present.Contains(package);
 
