@@ -74,8 +74,10 @@ internal sealed class CommonOptions(TextWriter output, TextWriter error, Func<st
 
     public TimeSpan Timeout(ParseResult parsed) => parsed.Time(_timeout);
 
-    /// <summary>What a suggested command needs at its end to reach the same local world as this one.</summary>
-    public string SameWorld(ParseResult parsed) => parsed.GetValue(_world) is { Length: > 0 } folder ? $" --world \"{folder}\"" : "";
+    /// <summary>What a suggested command needs at its end to reach the same admin listeners as this one.</summary>
+    public string SameWorld(ParseResult parsed) => string.Concat(
+        new[] { _world, _admin, _keyFile, _authority }
+            .Select(option => parsed.GetValue(option) is { Length: > 0 } given ? $" {option.Name} \"{given}\"" : ""));
 
     public WorldLocator World(ParseResult parsed) => new(new WorldSettings(
         Text(parsed, _world, "ACTIVEACTIVE_WORLD"),

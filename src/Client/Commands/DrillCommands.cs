@@ -253,11 +253,11 @@ internal static class DrillCommands
         using var document = JsonDocument.Parse(await admin.GetDrillReportAsync(id, "json", stop).ConfigureAwait(false));
         var report = document.RootElement.Clone();
         tell?.Invoke(report);
-        common.Screen(parsed).Show(report, console => PrintReport(console, report));
+        common.Screen(parsed).Show(report, console => PrintReport(console, report, common.SameWorld(parsed)));
         return Text(report, "outcome") == "Passed" ? ClientProgram.Ok : ClientProgram.Failed;
     }
 
-    private static void PrintReport(IAnsiConsole console, JsonElement report)
+    private static void PrintReport(IAnsiConsole console, JsonElement report, string sameWorld)
     {
         if (report.TryGetProperty("figures", out var figures) && figures.GetArrayLength() > 0)
         {
@@ -277,8 +277,8 @@ internal static class DrillCommands
         PrintVerdicts(console, report);
         if (IsPractice(report)) console.WriteLine("this was practice: no fault was made, so it says nothing of a loss");
         var why = Text(report, "why");
-        console.WriteLine($"{Text(report, "drill")} {Outcome(report)}{(why.Length > 0 ? $": {why}" : "")} "
-            + $"(to save its report: activeactive drill report {Text(report, "id")} --html FILE)");
+        console.WriteUnbroken($"{Text(report, "drill")} {Outcome(report)}{(why.Length > 0 ? $": {why}" : "")} "
+            + $"(to save its report: activeactive drill report {Text(report, "id")} --html FILE{sameWorld})");
     }
 
     private static void PrintVerdicts(IAnsiConsole console, JsonElement report)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActiveActive.Client.Admin;
+using ActiveActive.Client.Terminal;
 using ActiveActive.Client.World;
 using ActiveActive.World;
 using Spectre.Console;
@@ -180,7 +181,7 @@ internal static class OperatorCommands
 
             console.WriteLine(
                 $"{started.Kind} {started.Target}{processes}: fault {started.Id}, until {started.Until.ToLocalTime():HH:mm:ss}");
-            console.WriteLine($"end it now with: activeactive heal {started.Id}{common.SameWorld(parsed)}");
+            console.WriteUnbroken($"end it now with: activeactive heal {started.Id}{common.SameWorld(parsed)}");
         });
     }
 

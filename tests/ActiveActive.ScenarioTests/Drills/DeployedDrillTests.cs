@@ -54,6 +54,7 @@ public sealed class DeployedDrillTests
         var (code, said) = await world.DrillAsync("""{ "wait": "1s" }""");
         Assert.Equal(0, code);
         Assert.Contains("all replicated state is the same in all sites? identical", said, StringComparison.Ordinal);
+        Assert.Contains("--html FILE --admin ", said, StringComparison.Ordinal);
         await RemovedAsync(world, "Passed", isReplicated: true);
 
         using var interrupt = new CancellationTokenSource();

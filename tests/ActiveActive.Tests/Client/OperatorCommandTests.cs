@@ -74,6 +74,18 @@ public sealed class OperatorCommandTests : ClientTests
     }
 
     [Fact]
+    public async Task Fault_AtANamedListener_AdvisesToHealThere()
+    {
+        await using var admin = await StubAdmin.StartAsync();
+        Publish(admin);
+        var key = Path.Combine(Folder, "admin.key");
+
+        var said = await OkAsync("pause", "a-1", "--admin", admin.Url, "--key-file", key);
+
+        Assert.Contains($"activeactive heal f1 --admin \"{admin.Url}\" --key-file \"{key}\"", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Heal_ByTargetOrAll_EndsTheActiveOnes()
     {
         await using var admin = await StubAdmin.StartAsync();
