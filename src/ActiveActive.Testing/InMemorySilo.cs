@@ -27,12 +27,12 @@ internal static class InMemorySilo
     /// <param name="host">The silo's.</param>
     /// <param name="settings">Its settings.</param>
     /// <param name="time">Its clock.</param>
-    /// <param name="startGrace">See <see cref="InMemorySilos.SetStartGrace"/>.</param>
+    /// <param name="startGrace">See <see cref="TestHostAccess.SetStartGrace"/>.</param>
     public static void AddTo(SiloHostBuilder host, SiloSettings settings, TimeProvider time, TimeSpan startGrace)
     {
         host.AddSilo(settings, time);
         host.Services.ConfigureOpenTelemetryMeterProvider(KeepOwnMetrics);
-        InMemorySilos.SetStartGrace(host.Services, startGrace);
+        TestHostAccess.SetStartGrace(host.Services, startGrace);
     }
 
     /// <summary>A silo that is merely slow on a busy machine must not count as dead. The others must stay below that of a call.</summary>

@@ -58,7 +58,7 @@ public sealed class TestSite
     {
         for (var i = 0; i < _count; i++) await StartSiloAsync(i, cancellationToken).ConfigureAwait(false);
         // Before its first look at the arbiter a silo knows no group, and whatever a test asks of all groups would hold.
-        await InMemorySilos.WhenGroupsAreKnownAsync(Services, cancellationToken).ConfigureAwait(false);
+        await TestHostAccess.WhenGroupsAreKnownAsync(Services, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Starts a further silo.</summary>
@@ -92,17 +92,17 @@ public sealed class TestSite
     /// <summary>Completes once its store has all it may be missing from the other site; until then it serves no grain alone.</summary>
     internal async Task WhenCompleteAsync(SiteId other, CancellationToken cancellationToken)
     {
-        await InMemorySilos.WhenCompleteAsync(Services, other, cancellationToken).ConfigureAwait(false);
-        foreach (var silo in RunningSilos) await InMemorySilos.WhenInformedAsync(silo, cancellationToken).ConfigureAwait(false);
+        await TestHostAccess.WhenCompleteAsync(Services, other, cancellationToken).ConfigureAwait(false);
+        foreach (var silo in RunningSilos) await TestHostAccess.WhenInformedAsync(silo, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Completes once its silos have seen all that run. Features such as the outbox wait for that.</summary>
     internal async Task WhenAcquaintedAsync(CancellationToken cancellationToken)
     {
-        foreach (var silo in RunningSilos) await InMemorySilos.WhenAcquaintedAsync(silo, cancellationToken).ConfigureAwait(false);
+        foreach (var silo in RunningSilos) await TestHostAccess.WhenAcquaintedAsync(silo, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>See <see cref="InMemorySilos.SetStartGrace"/>. Without it, a site that starts slowly would lose its groups.</summary>
+    /// <summary>See <see cref="TestHostAccess.SetStartGrace"/>. Without it, a site that starts slowly would lose its groups.</summary>
     internal TimeSpan StartGrace { private get; set; }
 
     /// <summary>Its parts outside the silos.</summary>

@@ -15,7 +15,6 @@ namespace ActiveActive.Testing;
 /// </code></example>
 public sealed class TestSites : IAsyncDisposable
 {
-    internal static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
     private const int MostSites = 8;
     private const string Far = ":far";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -177,15 +176,13 @@ public sealed class TestSites : IAsyncDisposable
         return Array.ConvertAll(sites, SiteId.Parse);
     }
 
-    private static async Task ReachedAsync(TestSite site, SiteId[] readers, CancellationToken cancellationToken)
+    private static Task ReachedAsync(TestSite site, SiteId[] readers, CancellationToken cancellationToken)
     {
         var from = site.Clock.GetUtcNow();
-        while (true)
-        {
-            var marks = await Watermarks.AskAsync(site.Grains, site.Memory.Others).WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (readers.All(reader => marks.Any(mark => mark.Site == reader && mark.Time?.Until >= from))) return;
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-        }
+        return TestHostAccess.Polling.UntilAsync(
+            () => Watermarks.AskAsync(site.Grains, site.Memory.Others).WaitAsync(cancellationToken),
+            marks => readers.All(reader => marks.Any(mark => mark.Site == reader && mark.Time?.Until >= from)),
+            cancellationToken);
     }
 
     private void Between(string one, string other, Action<VolatileNetwork> change)

@@ -28,7 +28,7 @@ internal sealed class ClientRedirects(IOptions<ClientMessagingOptions> messaging
             catch (NotOwnerException redirect)
                 when ((redirect.IsBeforeCall || redirect.IsRejection) && time.GetElapsedTime(began) < messaging.Value.ResponseTimeout)
             {
-                await Task.Delay(InMemorySilos.RedirectBackoff.After(followed), time).ConfigureAwait(false);
+                await Task.Delay(TestHostAccess.RedirectBackoff.After(followed), time).ConfigureAwait(false);
             }
         }
     }

@@ -126,9 +126,9 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
         var other = await siteB.Started.WaitAsync(limit.Token).ConfigureAwait(false);
         foreach (var (services, peer) in new[] { (silo, B), (other, A) })
         {
-            await InMemorySilos.WhenCompleteAsync(services, peer, limit.Token).ConfigureAwait(false);
-            await InMemorySilos.WhenInformedAsync(services, limit.Token).ConfigureAwait(false);
-            await InMemorySilos.WhenAcquaintedAsync(services, limit.Token).ConfigureAwait(false);
+            await TestHostAccess.WhenCompleteAsync(services, peer, limit.Token).ConfigureAwait(false);
+            await TestHostAccess.WhenInformedAsync(services, limit.Token).ConfigureAwait(false);
+            await TestHostAccess.WhenAcquaintedAsync(services, limit.Token).ConfigureAwait(false);
         }
 
         if (options.MoveOwnershipEvery is { } pause) siteB.BeginMoves(stop => OwnershipMoves.RunAsync(other, this, pause, stop));

@@ -8,7 +8,7 @@ namespace ActiveActive.Testing;
 internal static partial class OwnershipMoves
 {
     /// <summary>Lets the silos learn of the last round, or of a silo that has started or stopped.</summary>
-    private static readonly TimeSpan ShortestPause = TestSites.Pause;
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(10);
 
     public static async Task RunAsync(IServiceProvider siteB, ClusterSites sites, TimeSpan pause, CancellationToken stop)
     {

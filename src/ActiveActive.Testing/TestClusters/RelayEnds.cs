@@ -61,7 +61,7 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
 
     private Task EndGrain(IGrainContext relay)
     {
-        if (!_endedByTest.Remove(relay) || !InMemorySilos.IsRelay(relay) || _sites.SiteB is not { } other
+        if (!_endedByTest.Remove(relay) || !TestHostAccess.IsRelay(relay) || _sites.SiteB is not { } other
             || SiloInternals.ActivationsOf(other)(relay.GrainId) is not { } grain) return Task.CompletedTask;
         grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, $"{ByTest} was called."));
         return grain.Deactivated;
@@ -71,7 +71,7 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
     {
         await grain.Deactivated.ConfigureAwait(false);
         foreach (var silo in _sites.SiteA)
-            if (SiloInternals.ActivationsOf(silo)(grain.GrainId) is { } here && InMemorySilos.IsRelay(here))
+            if (SiloInternals.ActivationsOf(silo)(grain.GrainId) is { } here && TestHostAccess.IsRelay(here))
                 here.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "its grain has ended in the other site"));
     }
 }

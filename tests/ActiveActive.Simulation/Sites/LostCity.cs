@@ -15,6 +15,7 @@ internal sealed class LostCity(TestSites sites, TestSite far, Action<string>? tr
     private const int Looks = 600;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan GreatestSkew = TimeSpan.FromSeconds(1);
 
     private int _acknowledged;
@@ -63,7 +64,7 @@ internal sealed class LostCity(TestSites sites, TestSite far, Action<string>? tr
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
-                await Task.Delay(TestSites.Pause, CancellationToken.None);
+                await Task.Delay(RetryDelay, CancellationToken.None);
             }
     }
 

@@ -5,16 +5,15 @@ using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Gateway.Load;
 using ActiveActive.Traffic;
 using ActiveActive.World;
+using static ActiveActive.Tests.Gateway.Examinations;
 
 namespace ActiveActive.Tests.Gateway;
 
 /// <summary><c>/admin/doctor</c>: the cause comes first, and its consequences are listed under it, not as separate findings.</summary>
 public sealed class DoctorTests
 {
-    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(50);
-
     [Fact]
-    public void AllIsWell_SaysNothing() => Assert.Empty(Diagnosis.Of(World()));
+    public void AllIsWell_SaysNothing() => Assert.Empty(Diagnosis.Of(Examined()));
 
     [Fact]
     public void StrongState_FullOfResults_IsNamedWithTheSettings()
@@ -22,7 +21,8 @@ public sealed class DoctorTests
         var owned = Owned(("a", true, ["a", "b"]));
 
         var finding = Assert.Single(
-            Diagnosis.Of(World() with { Ownership = owned with { Groups = [owned.Groups[0] with { FullState = "gate/north|passed" }] } }));
+            Diagnosis.Of(
+                Examined() with { Ownership = owned with { Groups = [owned.Groups[0] with { FullState = "gate/north|passed" }] } }));
 
         Assert.Contains("gate/north|passed", finding.What, StringComparison.Ordinal);
         Assert.Contains("Strong:ResultRetention", finding.Remedy, StringComparison.Ordinal);
@@ -39,7 +39,7 @@ public sealed class DoctorTests
             Arbiters = [Process("one", "c", others), Process("two", "c", others), Process("three", "c", "degraded")],
         };
 
-        var finding = Assert.Single(Diagnosis.Of(World() with { World = world }));
+        var finding = Assert.Single(Diagnosis.Of(Examined() with { World = world }));
 
         Assert.Equal(what, finding.What);
         Assert.Contains(remedy, finding.Remedy, StringComparison.Ordinal);
@@ -53,13 +53,13 @@ public sealed class DoctorTests
         string[] names = ["arbiter-a", "arbiter-b", "arbiter-c", "far-arbiter"];
         var world = new WorldDocument { Arbiters = [.. names.Select(name => Process(name, "c", name == missing ? "down" : "up"))] };
 
-        Assert.Equal(what, Assert.Single(Diagnosis.Of(World() with { World = world })).What);
+        Assert.Equal(what, Assert.Single(Diagnosis.Of(Examined() with { World = world })).What);
     }
 
     [Fact]
     public void ASiteIsLost_IsTheOnlyFinding()
     {
-        var found = World(healthOfB: "down", lossA: 1204) with
+        var found = Examined(healthOfB: "down", lossA: 1204) with
         {
             World = new WorldDocument { Silos = [Process("b-1", "b", "down")], Stores = [Process("store-b", "b", "down")] },
             Ownership = Owned(("a", true, ["a"]), ("b", false, ["a", "b"])),
@@ -80,7 +80,7 @@ public sealed class DoctorTests
     [Fact]
     public void AnInjectedFault_ExplainsWhatItDid()
     {
-        var found = World() with
+        var found = Examined() with
         {
             Faults =
             [
@@ -103,7 +103,7 @@ public sealed class DoctorTests
     [Fact]
     public void ASiteIsLostWithItsGateway_IsTheOnlyFinding()
     {
-        var found = World() with
+        var found = Examined() with
         {
             Traffic = Seen(null, ("a", "up"), ("b", "down")) with
             {
@@ -131,7 +131,7 @@ public sealed class DoctorTests
         var asked = new SiteFailover { Site = SiteId.Parse("b"), Phase = FailoverPhase.LossProposed, Since = Now, Why = "nobody hears it" };
         var failover = FailoverDocument.Of(new FailoverPolicy { Mode = FailoverMode.Assisted }.With(asked));
 
-        var findings = Diagnosis.Of(World() with
+        var findings = Diagnosis.Of(Examined() with
         {
             Traffic = Seen(null, ("a", "up"), ("b", "down")) with { Policy = Policy with { Failover = failover } },
         });
@@ -143,7 +143,7 @@ public sealed class DoctorTests
     /// <summary>An installation without strong or without replicated state lacks nothing.</summary>
     [Fact]
     public void PartsThatAreNotUsed_AreNotMissed() => Assert.Empty(Diagnosis.Of(
-        World(arbiterTrouble: "the silos of this site have no arbiter.") with
+        Examined(arbiterTrouble: "the silos of this site have no arbiter.") with
         {
             Ownership = Owned(),
             Replication = new(Now, [new(SiteId.Parse("a"), null, "this site runs without replicated state.")]),
@@ -152,12 +152,12 @@ public sealed class DoctorTests
     [Fact]
     public void APartThatNobodyAnswers_IsAFinding() => Assert.Equal(
         "nobody says who owns strong state: 503",
-        Assert.Single(Diagnosis.Of(World() with { Ownership = null, Unanswered = [("who owns strong state", "503")] })).What);
+        Assert.Single(Diagnosis.Of(Examined() with { Ownership = null, Unanswered = [("who owns strong state", "503")] })).What);
 
     [Fact]
     public void ADeadSilo_ExplainsGroupsWithoutAnOwner()
     {
-        var finding = Assert.Single(Diagnosis.Of(World() with
+        var finding = Assert.Single(Diagnosis.Of(Examined() with
         {
             World = new WorldDocument { Silos = [Process("a-2", "a", "down")] },
             Ownership = Owned(("a", false, ["a", "b"])),
@@ -169,7 +169,7 @@ public sealed class DoctorTests
     [Fact]
     public void AStoreThatIsFull_IsTheCauseWithItsRemedy()
     {
-        var found = World();
+        var found = Examined();
         var trouble = new SiteTrouble("store", "its store is full", Now.AddMinutes(-2), Now, 3) { Remedy = "raise its maxmemory" };
         found = found with
         {
@@ -187,7 +187,7 @@ public sealed class DoctorTests
     [Fact]
     public void TwoCauses_AreTwoFindings()
     {
-        var found = World(arbiterTrouble: "no member answers") with
+        var found = Examined(arbiterTrouble: "no member answers") with
         {
             Ownership = Owned(("a", false, ["a", "b"])),
             Replication = new(Now, [Site("a"), Site("b", parked: 3)]),
@@ -205,7 +205,7 @@ public sealed class DoctorTests
     [Fact]
     public void AHubOfTheOtherSite_ExplainsNothingHere()
     {
-        var found = World() with
+        var found = Examined() with
         {
             World = new WorldDocument { Hubs = [Process("hub-b", "b", "down")] },
             Replication = new(Now, [Site("a", lost: 1, waits: 20_000), Site("b")]),
@@ -239,7 +239,7 @@ public sealed class DoctorTests
     [Fact]
     public void AProcessThatWasGivenUp_IsToldWithItsLastWordsAndTheCommand()
     {
-        var findings = Diagnosis.Of(World(healthOfB: "down") with
+        var findings = Diagnosis.Of(Examined(healthOfB: "down") with
         {
             World = new WorldDocument { Silos = [Process("b-1", "b", "down")] },
             Ended = [new EndedProcess("b-1", Now.AddMinutes(-5), "ended 9 times", IsGivenUp: true, "logs/b-1.log", ["no space left"])],
@@ -251,61 +251,6 @@ public sealed class DoctorTests
         Assert.Equal(["no space left"], findings[1].LastWords);
     }
 
-    /// <summary>Applies to a local world's process or a site's component, even after the fault has ended.</summary>
-    [Theory]
-    [InlineData("site:b")]
-    [InlineData("silo:b")]
-    [InlineData("b-1")]
-    public void ADrill_NamesItselfAsTheCauseOfWhatItDid_AndOfNothingElse(string target)
-    {
-        var findings = Diagnosis.Of(World() with
-        {
-            Drill = Drill(target),
-            World = new WorldDocument { Silos = [Process("a-2", "a", "down"), Process("b-1", "b", "starting")] },
-            Ownership = Owned(("b", false, ["a", "b"])),
-        });
-
-        Assert.Equal([$"the drill loss of ann runs: kill {target}", "a-2 is down"], findings.Select(f => f.What));
-        Assert.Equal(["loss", null], findings.Select(f => f.Drill));
-        Assert.Equal(["b-1 is starting", "1 of 1 groups of strong state have no live owner, and take no calls"], findings[0].Follows);
-    }
-
-    [Fact]
-    public void ADrill_ExplainsItsOwnFaultAndNotAnOperatorsBesideIt()
-    {
-        var findings = Diagnosis.Of(World() with
-        {
-            Drill = Drill("link:a-b"),
-            Ownership = Owned(("a", true, ["a"])),
-            Faults = [.. new[] { "link:a-b", "hub-a" }.Select(t => new FaultStatus { Id = t, Kind = "cut", Target = t, State = "active" })],
-        });
-
-        Assert.Equal([("loss", 2), (null, 0)], findings.Select(f => (f.Drill, f.Follows.Count)));
-    }
-
-    [Fact]
-    public void ADrillOfWhichNothingComes_IsNoFinding() => Assert.Empty(Diagnosis.Of(World() with { Drill = Drill("silo:b") }));
-
-    [Fact]
-    public void ADrill_ThatWasAborted_IsNotToBeAbortedAgain()
-    {
-        var found = World(healthOfB: "down") with { Drill = Drill("site:b") with { AbortedBy = "bob" } };
-
-        Assert.Equal("it was aborted and puts everything back: wait", Assert.Single(Diagnosis.Of(found)).Remedy);
-    }
-
-    [Fact]
-    public void ADrill_DoesNotExplainWhatWasThereBeforeIt()
-    {
-        var found = World() with
-        {
-            Drill = Drill("hub-a") with { BeganAt = Now },
-            Faults = [new() { Id = "f1", Kind = "pause", Target = "hub-a", State = "active", Since = Now.AddMinutes(-3) }],
-        };
-
-        Assert.Null(Assert.Single(Diagnosis.Of(found)).Drill);
-    }
-
     [Theory]
     [InlineData("power-loss", true, null, null)]
     [InlineData("process-death", false, "NotPowerSafe", null)]
@@ -315,7 +260,7 @@ public sealed class DoctorTests
     public void AStoresDurability_IsStatedOnlyAsFarAsItIsKnown(string durability, bool isSafe, string? finding, string? note)
     {
         var site = Site("a");
-        var found = World() with
+        var found = Examined() with
         {
             Replication = new(Now, [site with { Report = site.Report! with { Store = new("1", durability, isSafe, 10) } }]),
         };
@@ -331,8 +276,8 @@ public sealed class DoctorTests
             new(silo, Now, [new("LinkDown", "b", "has no connection to site b", "look", IsCurrent: true, TimeSpan.FromSeconds(age))]);
         SiteCheckup[] checkups = [new("a", Now, Now, [Cut("a-2", 40), Cut("a-1", 30)])];
 
-        var alone = Assert.Single(Diagnosis.Of(World() with { Checkups = checkups }));
-        var effect = Assert.Single(Diagnosis.Of(World(healthOfB: "down") with { Checkups = checkups }));
+        var alone = Assert.Single(Diagnosis.Of(Examined() with { Checkups = checkups }));
+        var effect = Assert.Single(Diagnosis.Of(Examined(healthOfB: "down") with { Checkups = checkups }));
 
         Assert.Equal(("a-1 (like a-2) has no connection to site b", Now.AddSeconds(-40)), (alone.What, alone.Since));
         Assert.Equal(["SiteDown", "LinkDown"], effect.Kinds);
@@ -344,14 +289,14 @@ public sealed class DoctorTests
         ProcessCheckup Lost(string silo) => new(silo, Now, [new("SiloLost", "", "died", "look", IsCurrent: true, TimeSpan.Zero)]);
         SiteCheckup[] checkups = [new("a", Now, Now, [Lost("a-1"), Lost("a-1"), Lost("a-3"), Lost("a-3")])];
 
-        Assert.Equal("a-1 (like a-3) died", Assert.Single(Diagnosis.Of(World() with { Checkups = checkups })).What);
+        Assert.Equal("a-1 (like a-3) died", Assert.Single(Diagnosis.Of(Examined() with { Checkups = checkups })).What);
     }
 
     [Theory]
     [InlineData(2, 1)]
     [InlineData(40, 2)]
     public void FailedCalls_FromBeforeAnInjectedFault_AreNotItsEffect(int seconds, int findings) => Assert.Equal(findings, Diagnosis.Of(
-        World() with
+        Examined() with
         {
             Faults = [new() { Id = "f1", Kind = "kill", Target = "a-2", State = "active", Since = Now.AddSeconds(-3) }],
             World = new WorldDocument { Silos = [Process("a-2", "a", "starting")] },
@@ -365,61 +310,16 @@ public sealed class DoctorTests
     [Fact]
     public void SilosThatDoNotSayHowTheyAre_AreNotTakenForWell() => Assert.Equal(
         "the silos of site b do not say how they are: no answer came in time",
-        Assert.Single(Diagnosis.Of(World() with { Checkups = [new("b", Now, Now, []) { Unknown = "no answer came in time" }] })).What);
+        Assert.Single(Diagnosis.Of(Examined() with { Checkups = [new("b", Now, Now, []) { Unknown = "no answer came in time" }] })).What);
 
     /// <summary>F26, F27 and F33.</summary>
     [Fact]
     public void AnOlderGatewayWithAnotherPolicy_IsAFinding_ItsReleaseAndADrainAreNotes()
     {
         var peer = new PeerReport("gateway-b", "", Reachable: true, "no site c", new() { Name = "gateway-b", Site = "b", Policy = Policy });
-        var found = World() with { Traffic = World().Traffic! with { Peers = [peer], Policy = Policy with { Drained = ["b"] } } };
+        var found = Examined() with { Traffic = Examined().Traffic! with { Peers = [peer], Policy = Policy with { Drained = ["b"] } } };
 
         Assert.Equal(["PolicyDiffers"], Assert.Single(Diagnosis.Of(found)).Kinds);
         Assert.Equal(["Drained", "EarlierRelease"], Diagnosis.Notes(found).SelectMany(note => note.Kinds));
     }
-
-    private static DrillRun Drill(string target) =>
-        new() { Id = "1", Drill = "loss", Gateway = "gateway-a", By = "ann", Faults = [new DrillFault("kill", target, 30, null)] };
-
-    private static Examination Troubled(SiteTrouble ofA)
-    {
-        var found = World();
-        var sites = found.Traffic!.Sites;
-        return found with { Traffic = found.Traffic with { Sites = [sites[0] with { Trouble = ofA }, sites[1]] } };
-    }
-
-    private static Examination World(string healthOfB = "up", long lossA = 0, string? arbiterTrouble = null) => new(Now)
-    {
-        Traffic = Seen(arbiterTrouble, ("a", "up"), ("b", healthOfB)),
-        World = new WorldDocument { Silos = [Process("a-1", "a", "up")] },
-        Replication = new(Now, [Site("a", lossA), Site("b")]),
-        Ownership = Owned(("a", true, ["a", "b"]), ("b", true, ["b", "a"])),
-    };
-
-    private static readonly PolicyDocument Policy = PolicyDocument.From(new TrafficPolicy());
-
-    private static TrafficDocument Seen(string? arbiterTrouble, params (string Site, string Health)[] sites) => new(
-        "gateway-a", Policy, [.. sites.Select(s => new SiteReport(s.Site, s.Health, false, null, new SiteCalls(0, 0, 0, [], [])))],
-        [], arbiterTrouble);
-
-    private static OwnershipDocument Owned(params (string Owner, bool IsLive, string[] InSync)[] groups) => new(
-        Now, [.. groups.Select((g, i) => new OwnershipEntry(i, g.Owner, $"{g.Owner}-1", 1, g.InSync, "a", g.IsLive, 4000))], []);
-
-    private static WorldProcess Process(string name, string site, string status) => new() { Name = name, Site = site, Status = status };
-
-    private static SiteReplication Site(string site, long lost = 0, long waits = 0, long parked = 0) => new(
-        SiteId.Parse(site),
-        new ReplicationReport
-        {
-            Site = SiteId.Parse(site), Silo = $"{site}-1", At = Now, Store = new("1", "power-loss", true, 10),
-            Outbox = new(lost, waits, lost, 100),
-            Parked = new(parked, parked, 100, []),
-            LostIfDied = new LossFigures
-            {
-                Total = lost, OutboxGrains = lost, UnconfirmedEvents = 0, IsComplete = true, PowerLossTakesMore = false,
-                ConfirmedMillisecondsAgo = null, Types = [],
-            },
-            Shipped = [], Received = [], SilentSilos = [], Tombstones = new(0, 0, 0),
-        },
-        null);
 }

@@ -116,8 +116,10 @@ public sealed class AdmissionTests
     [Fact]
     public void Race_StoppingSilosGrainCallsAGroupWithoutGrains_IsServedUntilAllHaveLeft()
     {
-        var busy = new GroupAdmission(Group, Patience);
-        Assert.True(busy.TryBeginTick(_silo.Ownership, _silo.Holder, _silo.Now));
+        _silo = Serving(NewArbiterWithOwnStoreOnly(groups: 2));
+        var second = new GroupId(1);
+        var busy = new GroupAdmission(second, Patience);
+        Assert.True(busy.TryBeginTick(_silo.Ownership, _silo.Ownership.Holders[second], _silo.Now));
         var departure = new Departure([_group, busy], Since, _silo.Now, Patience);
         Assert.Equal(DepartureStep.GoOn, Look(departure, 100));
         Assert.Equal(ActivationFate.Ends, AtRelay(Earlier).Fate);

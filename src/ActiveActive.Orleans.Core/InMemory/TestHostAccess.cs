@@ -5,9 +5,10 @@ using ActiveActive.Silo.Import;
 namespace ActiveActive.Silo.InMemory;
 
 /// <summary>What a test's host needs from the inside of a silo, so that it knows neither strong state's engine nor replication's.</summary>
-internal static class InMemorySilos
+internal static class TestHostAccess
 {
-    private static readonly Polling Polling = new(TimeProvider.System, TimeSpan.FromMilliseconds(10));
+    /// <summary>Waits in real time, whatever the sites' clocks show, until it is cancelled.</summary>
+    public static readonly Polling Polling = new(TimeProvider.System, TimeSpan.FromMilliseconds(10));
 
     /// <inheritdoc cref="RedirectedCalls.Backoff"/>
     public static Backoff RedirectBackoff => RedirectedCalls.Backoff;
