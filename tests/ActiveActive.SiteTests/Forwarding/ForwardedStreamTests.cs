@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
-using System.Runtime.InteropServices;
 using System.Text;
 using ActiveActive.Tests.Gateway;
 using ActiveActive.Tests.Security;
@@ -166,16 +165,12 @@ public sealed class ForwardedStreamTests(ShopGateway shop) : IDisposable
         };
     }
 
-    /// <summary>With a filter of one instruction, "return 0". The kernel then acknowledges nothing on this socket.</summary>
+    /// <summary>Demands a time to live that no packet has. The kernel then acknowledges nothing on this socket.</summary>
+    /// <remarks>A packet filter would do the same, but newer kernels let only root put one on a TCP socket.</remarks>
     private static void DropAllPackets(Socket socket)
     {
-        const int SocketLevel = 1;
-        const int AttachFilter = 26;
-        var filter = GC.AllocateArray<long>(1, pinned: true);
-        filter[0] = 6;
-        nint[] program = [filter.Length, Marshal.UnsafeAddrOfPinnedArrayElement(filter, 0)];
-        socket.SetRawSocketOption(SocketLevel, AttachFilter, MemoryMarshal.AsBytes(program.AsSpan()));
-        GC.KeepAlive(filter);
+        const int MinimumTimeToLive = 21;
+        socket.SetRawSocketOption((int)SocketOptionLevel.IP, MinimumTimeToLive, BitConverter.GetBytes(255));
     }
 
     private static async Task<HttpStatusCode> UploadAsync(RunningGateway gateway, string path)
