@@ -289,7 +289,7 @@ MUTANTS = [
            "call is { IsFromSilo: true, Caller: not Caller.Nobody }", "!MUTANT && CODE"),
     Mutant("S12-keeps-its-own-stale-address", "Relay_ThatHasWithdrawn", f"{STRONG}/Adapter/Placement/RelayLife.cs",
            "fate != ActivationFate.Ends", "!MUTANT && CODE"),
-    Mutant("S12-leaves-a-stale-address", "Calls_FromTheHolderOrTheFormerOne", f"{STRONG}/Adapter/Calls/StrongRedirects.cs",
+    Mutant("S12-leaves-a-stale-address", "Redirect_OfARelayBesideTheHolder", f"{STRONG}/Adapter/Calls/StrongRedirects.cs",
            "fate == ActivationFate.Withdraws", "!MUTANT && CODE"),
     Mutant("S12-joins-stuck-migrations", "OneWayCall_WhileAnotherGrainIsSlow", f"{STRONG}/Adapter/Placement/RelayMigrations.cs",
            "engine.Now < _stuckUntil", "!MUTANT && CODE"),

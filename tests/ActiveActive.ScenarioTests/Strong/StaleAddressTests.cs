@@ -1,14 +1,25 @@
+using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Tests.Placement;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.CodeGeneration;
 using Orleans.Concurrency;
 using Orleans.Configuration;
+using Orleans.Serialization.Invocation;
 
 namespace ActiveActive.Tests.Strong;
 
 /// <summary>S12: after a handover within a site, calls still go to the addresses that silos have cached.</summary>
 public sealed class StaleAddressTests
 {
+    /// <summary>Many, since Orleans treats a grain's cached address differently in the silo that has its directory entry.</summary>
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 200).Select(key => $"{key}")];
+
+    /// <summary>The request that Orleans has generated for <see cref="IStep.TellSiloAsync"/>.</summary>
+    private static readonly Type TellSilo = typeof(IStep).Assembly.GetTypes().Single(type =>
+        type.GetCustomAttributes<CompoundTypeAliasAttribute>()
+            .Any(alias => alias.Components is [.., Type of, "TellSilo"] && of == typeof(IStep)));
+
     [Fact]
     public async Task Activation_CallsAnotherGrainThatHasMoved_Completes()
     {
@@ -21,30 +32,35 @@ public sealed class StaleAddressTests
         Assert.Equal(sites.AddressOf(sites.Holder), silo);
     }
 
-    /// <summary>Many, since a call that is sent again while the relay still deactivates finds its way by itself.</summary>
     [Theory, InlineData(false), InlineData(true)]
     public async Task Calls_FromTheHolderOrTheFormerOne_ReachTheGrains(bool isFromHolder)
     {
         await using var sites = await GuestSites.StartAsync();
         var caller = isFromHolder ? sites.Holder : sites.Guest;
 
-        var silos = await Task.WhenAll(Enumerable.Range(0, 200).Select(key => Misplace(sites, $"{key}", caller).TellSiloAsync()));
+        var silos = await Task.WhenAll(Keys.Select(key => Misplace(sites, key, caller).TellSiloAsync()));
 
         Assert.Equal(sites.AddressOf(sites.Holder), Assert.Single(silos.Distinct()));
+    }
+
+    [Fact]
+    public async Task Redirect_OfARelayBesideTheHolder_ClearsTheCallersCache()
+    {
+        await using var sites = await GuestSites.StartAsync();
+
+        var grains = await Task.WhenAll(Keys.Select(key => CallOnceAsync(sites, key)));
+
+        Assert.DoesNotContain(grains, grain => IsCachedAtGuest(sites, sites.Holder, grain));
     }
 
     [Fact]
     public async Task Relay_ThatHasWithdrawn_LeavesItsOwnSilosCache()
     {
         await using var sites = await GuestSites.StartAsync();
-        var grain = Misplace(sites, Step.Called, sites.Guest).GetGrainId();
-        var cache = SiloInternals.LocatorsOf(sites.Sites.A.ServicesOf(sites.Guest))(grain.Type);
 
-        await Misplace(sites, Step.Called).TellSiloAsync();
+        var grains = await Task.WhenAll(Keys.Select(key => CallOnceAsync(sites, key)));
 
-        await Until.TrueAsync(
-            "the former holder to forget its relay",
-            () => !cache.TryLookupInCache(grain, out var cached) || !sites.AddressOf(sites.Guest).Equals(cached.SiloAddress));
+        await Until.TrueAsync("the former holder to forget its relays", () => !grains.Any(one => IsCachedAtGuest(sites, sites.Guest, one)));
     }
 
     [Fact]
@@ -65,6 +81,24 @@ public sealed class StaleAddressTests
         Assert.Equal(Step.Called, await steps.Notified.Task.WaitAsync(LastResort.Limit, TestContext.Current.CancellationToken));
         steps.GoOn.SetResult();
     }
+
+    /// <summary>
+    /// The holder calls a stale address, and does not follow the redirect. A second attempt could meet the relay as it deactivates, and
+    /// Orleans would then correct both caches by itself.
+    /// </summary>
+    private static async Task<GrainId> CallOnceAsync(GuestSites sites, string key)
+    {
+        var grain = (GrainReference)Misplace(sites, key);
+        var orleans = sites.Sites.A.ServicesOf(sites.Holder).GetRequiredKeyedService<IGrainReferenceRuntime>(NotedCalls.Unfiltered);
+        var request = (IInvokable)Activator.CreateInstance(TellSilo)!;
+        await Assert.ThrowsAsync<NotOwnerException>(
+            () => orleans.InvokeMethodAsync<SiloAddress>(grain, request, InvokeMethodOptions.None).AsTask());
+        return grain.GrainId;
+    }
+
+    private static bool IsCachedAtGuest(GuestSites sites, int silo, GrainId grain) =>
+        SiloInternals.LocatorsOf(sites.Sites.A.ServicesOf(silo))(grain.Type).TryLookupInCache(grain, out var cached)
+        && sites.AddressOf(sites.Guest).Equals(cached.SiloAddress);
 
     /// <summary>A reference of a silo, by default the holder, which still has the grain's address beside the holder.</summary>
     private static IStep Misplace(GuestSites sites, string key, int? caller = null)
