@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Breaks each safety rule that only whole silos exercise, and expects its test to fail. Takes about 10 minutes.
+"""Breaks each safety rule that only whole silos exercise, and expects its test to fail. Takes up to an hour.
 
 All mutants go into one build of a clone of HEAD, each behind an environment variable. The simulations have their own mutants."""
 import argparse
