@@ -176,13 +176,13 @@ public sealed class TestSites : IAsyncDisposable
         return Array.ConvertAll(sites, SiteId.Parse);
     }
 
-    private static Task ReachedAsync(TestSite site, SiteId[] readers, CancellationToken cancellationToken)
+    private static async Task ReachedAsync(TestSite site, SiteId[] readers, CancellationToken cancellationToken)
     {
         var from = site.Clock.GetUtcNow();
-        return TestHostAccess.Polling.UntilAsync(
+        await TestHostAccess.Polling.UntilAsync(
             () => Watermarks.AskAsync(site.Grains, site.Memory.Others).WaitAsync(cancellationToken),
             marks => readers.All(reader => marks.Any(mark => mark.Site == reader && mark.Time?.Until >= from)),
-            cancellationToken);
+            cancellationToken).ConfigureAwait(false);
     }
 
     private void Between(string one, string other, Action<VolatileNetwork> change)
