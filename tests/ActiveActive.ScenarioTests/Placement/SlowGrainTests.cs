@@ -125,10 +125,12 @@ public sealed class SlowGrainTests
         var activation = (await sites.ActivateAsync(silo, bystander)).GrainContext.ActivationId;
         await slow.SendAsync(g => SlowlyAsync(g.IncrementAsync));
         await _begun.WaitAsync();
+        // The call reaches the lull's patience of 45 s long before the move does, at which the holder would stop waiting for its guest.
+        sites.Sites.A.Clock.Advance(TimeSpan.FromSeconds(30));
 
         var move = sites.RuntimeOf(sites.Holder).HandOvers.TryMoveAsync(Group, [new(sites.Sites.B.Id)]);
         await WhenSeenAsSlowAsync(sites.RuntimeOf(silo).Placed[Group]);
-        sites.Sites.A.Clock.Advance(TimeSpan.FromSeconds(44.5));
+        sites.Sites.A.Clock.Advance(TimeSpan.FromSeconds(15));
 
         Assert.False(await move);
         Assert.Contains("grain test.Declared/slow has been in SendAsync for", log.ToString(), StringComparison.Ordinal);
