@@ -2,14 +2,13 @@ using ActiveActive.Gateway.Admin.Doctor;
 using ActiveActive.Gateway.Admin.Traffic;
 using ActiveActive.Silo;
 using ActiveActive.Traffic;
+using static ActiveActive.Tests.Gateway.Examinations;
 
 namespace ActiveActive.Tests.Gateway;
 
 /// <summary>O12: "all is well" means that either site could be lost now.</summary>
 public sealed class LossVerdictTests
 {
-    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(50);
-    private static readonly PolicyDocument Policy = PolicyDocument.From(new TrafficPolicy());
     private static readonly SiteFacts Facts = new(["cart"], KnowsBackups: true, LastBackup: null);
 
     private static readonly Examination Well = new(Now)
