@@ -54,6 +54,7 @@ public sealed class OwnProgramsTests
         Assert.Equal(HttpStatusCode.Unauthorized, guarded.StatusCode);
         Assert.Contains($"        your pages {own}", PlainReporter.Addresses(world.Plan, "key"));
         Assert.NotEqual(own, world.Processes.Single(process => process.Name == "a-2").Environment["URLS"]);
+        await app.StopAsync(stop);
     }
 
     [Fact]
