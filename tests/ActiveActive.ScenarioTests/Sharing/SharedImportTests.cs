@@ -77,7 +77,8 @@ public sealed class SharedImportTests
     [Fact]
     public async Task SiteStores_FromSiteLocalTimes_AreImportedAndOtherTypesNeedNoOtherSite()
     {
-        await using var sites = await ScriptedSites.StartAsync();
+        // The background import would take 'left' too, if site a lived long enough.
+        await using var sites = await ScriptedSites.StartAsync(silos: 1, ("Sharing:ImportStatesPerSecond", "0"));
         await IncrementAsync<InStore>(sites.A, "of a");
         await IncrementAsync<InStore>(sites.A, "left");
         await IncrementAsync<InStore>(sites.B, "of b");
@@ -99,6 +100,26 @@ public sealed class SharedImportTests
         Assert.Equal("2", await IncrementAsync<InStore>(sites.B, "of a"));
         Assert.Equal("1", await IncrementAsync<MadeInStore>(sites.B, "new"));
         await Assert.ThrowsAsync<SiteUnavailableException>(() => IncrementAsync<InStore>(sites.B, "left"));
+    }
+
+    [Fact]
+    public async Task SiteStore_ThatIsImportedInTheBackground_OutlivesItsSite()
+    {
+        await using var sites = await ScriptedSites.StartAsync();
+        await IncrementAsync<InStore>(sites.A, "x");
+        sites.A.Settings["Sharing:Default"] = "Strong";
+        sites.B.Settings["Sharing:Default"] = "Strong";
+        await sites.DeployAsync();
+        var import = sites.A.Services.GetRequiredService<OwnImport>();
+        await Until.TrueAsync("the import to end", () =>
+        {
+            sites.Sites.Advance(TimeSpan.FromSeconds(1));
+            return import.Known.IsComplete(SiteProviders.Default, Id<InStore>("x").Type, "sheet");
+        });
+
+        await sites.LoseAAsync();
+
+        Assert.Equal("2", await IncrementAsync<InStore>(sites.B, "x"));
     }
 
     private static GrainId Id<TGrain>(string key) => GrainId.Create($"test.{typeof(TGrain).Name}", key);
