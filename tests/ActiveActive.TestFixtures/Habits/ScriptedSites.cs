@@ -69,7 +69,7 @@ public sealed class ScriptedSites : IAsyncLifetime
         return known[0].Groups[0].OwnerSite == A.Id ? A : B;
     }
 
-    /// <summary>Restarts one site after the other, as for a new version of the application.</summary>
+    /// <summary>Restarts one site after the other, as for a new version of the application. Site a then owns the groups.</summary>
     internal async Task DeployAsync()
     {
         var token = TestContext.Current.CancellationToken;
@@ -77,6 +77,7 @@ public sealed class ScriptedSites : IAsyncLifetime
         {
             await site.StopAsync(token);
             await site.StartAsync(token);
+            await UntilBothAreLiveAsync();
             await OwnerAsync();
         }
 
@@ -126,5 +127,18 @@ public sealed class ScriptedSites : IAsyncLifetime
     {
         var owner = await OwnerAsync();
         await owner.Grains.GetGrain<IStrongGroupGrain>(0).HandOverAsync(owner == A ? B.Id : A.Id).WaitAsync(LastResort.Limit);
+    }
+
+    /// <summary>A silo gets its session only after it has started. One that stops before that has nobody to hand its groups to.</summary>
+    private Task<int[]> UntilBothAreLiveAsync() => Until.AnswerAsync(
+        "both sites to see each other's sessions",
+        () => Task.WhenAll(CountLiveSitesAsync(A), CountLiveSitesAsync(B)),
+        counts => counts is [2, 2]);
+
+    private static async Task<int> CountLiveSitesAsync(TestSite site)
+    {
+        var ownership = site.Services.GetRequiredService<IOwnership>();
+        await ownership.Locator.RefreshAsync();
+        return ownership.Reports.Snapshot().LiveSites?.Count ?? 0;
     }
 }
