@@ -28,7 +28,7 @@ jobs:
       options: --privileged --init
     steps:
       - name: Install what the actions and the SDK need
-        run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libicu72 procps python3
+        run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libatomic1 libicu72 procps python3
       - uses: actions/checkout@v4
         with:
           # Tests build earlier releases from their commits.
@@ -36,6 +36,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

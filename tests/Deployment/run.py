@@ -23,7 +23,7 @@ from images import PROJECT, make
 sys.path.append(f"{PROJECT}/tests/OwnApplication")
 from user import SMALL  # noqa: E402
 
-BASES = {"mcr.microsoft.com/dotnet/sdk:10.0", "mcr.microsoft.com/dotnet/aspnet:10.0"}
+BASES = {"mcr.microsoft.com/dotnet/sdk:11.0", "mcr.microsoft.com/dotnet/aspnet:11.0"}
 began = time.monotonic()
 
 

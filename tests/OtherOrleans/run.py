@@ -14,7 +14,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DOWNLOAD = """<Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
   <ItemGroup><PackageDownload Include="{package}" Version="[{version}]" /></ItemGroup>
 </Project>
 """
@@ -28,7 +28,7 @@ def fetch(package, version, cache, scratch):
         project.write_text(DOWNLOAD.format(package=package, version=version))
         subprocess.run(["dotnet", "restore", project], capture_output=True, check=False)
     # A package that only brings others has no assemblies.
-    candidates = [folder / "lib" / name for name in ("net10.0", "net8.0", "netstandard2.1")] + [folder]
+    candidates = [folder / "lib" / name for name in ("net11.0", "net10.0", "net8.0", "netstandard2.1")] + [folder]
     return next((candidate for candidate in candidates if candidate.exists()), None)
 
 

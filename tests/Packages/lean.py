@@ -47,7 +47,7 @@ def check(reader, project: Path, say) -> None:
         references = "".join(
             f'<PackageReference Include="{package}" Version="{orleans if package.startswith("Microsoft") else "*-*"}" />' for package in packages)
         (folder / "App.csproj").write_text(
-            '<Project Sdk="Microsoft.NET.Sdk.Web"><PropertyGroup><TargetFramework>net10.0</TargetFramework>'
+            '<Project Sdk="Microsoft.NET.Sdk.Web"><PropertyGroup><TargetFramework>net11.0</TargetFramework>'
             f"<ImplicitUsings>enable</ImplicitUsings></PropertyGroup><ItemGroup>{references}</ItemGroup></Project>")
         if code:
             (folder / "Program.cs").write_text(code)

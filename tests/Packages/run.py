@@ -173,7 +173,7 @@ def try_template(reader: Reader) -> None:
     (folder / "home/.nuget").mkdir(parents=True)
     (folder / "home/.nuget/NuGet").symlink_to(Path.home() / ".nuget/NuGet")
     reader.run(f"DOTNET_CLI_HOME={folder}/home dotnet tool restore && dotnet build tests")
-    assert json.loads((reader.folder / "bin/Debug/net10.0/appsettings.json").read_text())["Sharing"] == {"Default": "Strong"}
+    assert json.loads((reader.folder / "bin/Debug/net11.0/appsettings.json").read_text())["Sharing"] == {"Default": "Strong"}
     _, _, in_one_site = blocks(f"{reader.folder}/README.md")[0]
     for line in in_one_site.splitlines():
         if line.startswith("curl"):

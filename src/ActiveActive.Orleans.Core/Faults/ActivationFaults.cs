@@ -64,7 +64,9 @@ internal sealed partial class ActivationFaults(TimeProvider time, ILogger<Activa
         {
             if (standing.Fault == ActivationFault.Abort) throw new HttpRequestException("no service answers: an injected fault.");
             // Like an application that ignores its cancellation token.
-            await Task.WhenAny(standing.Ended.Task, Task.Delay(standing.Duration - time.GetElapsedTime(standing.BeganAt), time));
+            var left = standing.Duration - time.GetElapsedTime(standing.BeganAt);
+            await standing.Ended.Task.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
         _active[context.GrainId] = context;

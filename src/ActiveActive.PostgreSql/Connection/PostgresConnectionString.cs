@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text.RegularExpressions;
 using Npgsql;
 
@@ -8,6 +9,8 @@ namespace ActiveActive.PostgreSql;
 /// </summary>
 internal static partial class PostgresConnectionString
 {
+    private const string Multiplexing = "Multiplexing";
+
     /// <summary>libpq's names for options. A URL may also have Npgsql's.</summary>
     private static readonly Dictionary<string, string> Keywords = new(StringComparer.Ordinal)
     {
@@ -31,7 +34,7 @@ internal static partial class PostgresConnectionString
             || read.Host.Contains('@', StringComparison.Ordinal))
             throw new FormatException("has options that are not separated by semicolons");
         if (read.SearchPath is not null) throw new FormatException("has a Search Path, but the schema is named after Silo:ServiceId");
-        if (read.Multiplexing || !read.Pooling) throw new FormatException("turns pooling off or multiplexing on: leave both out");
+        if (!read.Pooling) throw new FormatException("turns pooling off: leave that out");
         foreach (var (keyword, value) in Defaults)
             if (!read.ShouldSerialize(keyword)) read[keyword] = value;
         if (read.MaxPoolSize < Math.Max(PostgresLink.Shares, read.MinPoolSize))
@@ -46,7 +49,7 @@ internal static partial class PostgresConnectionString
     {
         try
         {
-            return text.StartsWith("postgres", StringComparison.OrdinalIgnoreCase) ? ReadUrl(text) : new(text);
+            return text.StartsWith("postgres", StringComparison.OrdinalIgnoreCase) ? ReadUrl(text) : ReadKeywords(text);
         }
         catch (Exception error) when (error is ArgumentException or FormatException or OverflowException or KeyNotFoundException)
         {
@@ -55,6 +58,18 @@ internal static partial class PostgresConnectionString
                 + "a percent-encoded password");
         }
     }
+
+    private static NpgsqlConnectionStringBuilder ReadKeywords(string text)
+    {
+        var options = new DbConnectionStringBuilder { ConnectionString = text };
+        if (!options.TryGetValue(Multiplexing, out var value) || !IsMultiplexingOff(Multiplexing, (string)value)) return new(text);
+        options.Remove(Multiplexing);
+        return new(options.ConnectionString);
+    }
+
+    /// <summary>Npgsql has dropped multiplexing with its keyword, but connection strings that turn it off must keep working.</summary>
+    private static bool IsMultiplexingOff(string name, string value) =>
+        name.Equals(Multiplexing, StringComparison.OrdinalIgnoreCase) && !bool.Parse(value);
 
     private static NpgsqlConnectionStringBuilder ReadUrl(string text)
     {
@@ -66,6 +81,7 @@ internal static partial class PostgresConnectionString
         foreach (var option in url.Groups["options"].Value.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             if (Array.ConvertAll(option.Split('=', 2), Uri.UnescapeDataString) is not [var name, var value]) throw new FormatException();
+            if (IsMultiplexingOff(name, value)) continue;
             // A store is always the server that takes writes.
             if (name == "target_session_attrs" && value is "any" or "primary" or "read-write") continue;
             if ((name, value) is ("sslrootcert", "system")) trustsSystem = true;

@@ -99,6 +99,6 @@ internal sealed class RedisHubConnection : IDisposable
         // It would answer a reader without an error, however far behind it is.
         await link.DisposeAsync().ConfigureAwait(false);
         throw new RedisConnectionException(
-            ConnectionFailureType.UnableToConnect, "only a replica answers: reach its master, or promote it.");
+            ConnectionFailureType.UnableToConnect, CommandFlags.None, "only a replica answers: reach its master, or promote it.");
     }
 }

@@ -223,7 +223,7 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     {
         try
         {
-            if (stored is null && MergeShapes.NewOf(all.Codec.Json.GetTypeInfo(typeof(T))) is T made) return made;
+            if (stored is null && MergeShapes.NewOf(all.Codec.Json.GetTypeInfo<T>()) is T made) return made;
             ReadOnlySpan<byte> empty = [StateCodec.Format, 0, 1, .. Shape.Form == Form.List ? "[]"u8 : "{}"u8];
             return all.Codec.Read<T>(stored is null ? empty : stored.Bytes.Span) ?? throw new FormatException("there is no object in it.");
         }

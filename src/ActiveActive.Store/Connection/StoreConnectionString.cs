@@ -29,9 +29,8 @@ public static class StoreConnectionString
             : ParseOptions(text);
         if (configuration.EndPoints.Count == 0) throw new FormatException("names no host");
         if (!configuration.EndPoints.All(IsAddress)) throw new FormatException("names a host with invalid characters");
-        // With the client's own threads, each command and reply is handed to and from the thread pool: on a busy machine that took as long
-        // as the store itself.
-        configuration.SocketManager = SocketManager.ThreadPool;
+        // The client library prefers RESP3, which not every proxy speaks: an update must not change what a store is sent.
+        configuration.Protocol ??= RedisProtocol.Resp2;
         files.ApplyTo(configuration);
         if (password is null) return configuration;
         if (!string.IsNullOrEmpty(configuration.Password))

@@ -65,7 +65,8 @@ internal sealed class StoreFinder(ConfigurationOptions configuration)
         }
 
         throw new RedisConnectionException(
-            ConnectionFailureType.UnableToConnect, $"no Sentinel knows a master called '{configuration.ServiceName}' (serviceName).");
+            ConnectionFailureType.UnableToConnect, CommandFlags.None,
+            $"no Sentinel knows a master called '{configuration.ServiceName}' (serviceName).");
     }
 }
 

@@ -80,7 +80,8 @@ internal sealed class StoreLink : IAsyncDisposable
         catch (Exception error) when (error is SocketException or OperationCanceledException)
         {
             throw new RedisConnectionException(
-                ConnectionFailureType.UnableToConnect, error is SocketException ? error.Message : "no answer in time", error);
+                ConnectionFailureType.UnableToConnect, CommandFlags.None,
+                error is SocketException ? error.Message : "no answer in time", error);
         }
     }
 

@@ -32,7 +32,8 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
         for (var started = time.GetTimestamp(); !Has(Read(), site, reader, at) && wait > time.GetElapsedTime(started);)
         {
             var left = wait - time.GetElapsedTime(started);
-            await Task.WhenAny(Ask(site), Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)).ConfigureAwait(false);
+            await Ask(site).WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!Has(Read(), site, reader, at)) await Task.Delay(Pause, time).ConfigureAwait(false);
         }
     }
@@ -80,7 +81,8 @@ internal sealed class SettledSites(IReadOnlyList<ClusterConnection> clusters, Ti
             var ages = Ages(moment);
             var left = (ages.Any(age => age <= bound) ? wait : longest) - time.GetElapsedTime(started);
             if (ages[site] <= bound || left <= TimeSpan.Zero) return;
-            await Task.WhenAny(Task.WhenAll(Enumerable.Range(0, ages.Length).Select(Ask)), Task.Delay(left, time)).ConfigureAwait(false);
+            await Task.WhenAll(Enumerable.Range(0, ages.Length).Select(Ask)).WaitAsync(left, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (Ages(moment)[site] > bound) await Task.Delay(Pause, time).ConfigureAwait(false);
         }
     }

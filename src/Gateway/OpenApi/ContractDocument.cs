@@ -19,6 +19,8 @@ internal static class ContractDocument
             json => json.SerializerOptions.NumberHandling = System.Text.Json.Serialization.JsonNumberHandling.Strict);
         services.AddOpenApi(Name, options =>
         {
+            // Callers generate their clients from the document, with tools that may not read the newest version.
+            options.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
             options.ShouldInclude = description => description.RelativePath is { } path
                 && (path.StartsWith("shop/", StringComparison.Ordinal) || path.StartsWith("test/", StringComparison.Ordinal));
             options.AddDocumentTransformer<ContractDocumentTransformer>();

@@ -101,7 +101,10 @@ internal sealed class ContractOperationTransformer : IOpenApiOperationTransforme
             operation.Responses[$"{kinds.Key}"] = new OpenApiResponse
             {
                 Description = string.Join("; ", kinds.Select(k => $"{k.Title} (`{k.Slug}`)")),
-                Content = new Dictionary<string, OpenApiMediaType> { [GatewayProblems.MediaType] = new() { Schema = schema } },
+                Content = new Dictionary<string, IOpenApiMediaType>
+                {
+                    [GatewayProblems.MediaType] = new OpenApiMediaType { Schema = schema },
+                },
             };
         }
     }

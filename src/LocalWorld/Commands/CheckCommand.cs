@@ -58,7 +58,7 @@ internal static partial class CheckCommand
     /// <summary>A program in which the hook would not run must not be started: it would serve.</summary>
     private static string? ProblemOfProgram(string path)
     {
-        const string Remedy = "Build the silo's project, and name its .dll, such as bin/Debug/net10.0/App.dll.";
+        const string Remedy = "Build the silo's project, and name its .dll, such as bin/Debug/net11.0/App.dll.";
         if (!File.Exists(path)) return $"there is no such file. {Remedy}";
         if (Path.GetExtension(path) != ".dll") return $"it is no .dll. {Remedy}";
         var runtime = Path.ChangeExtension(path, "runtimeconfig.json");

@@ -6,7 +6,7 @@ namespace ActiveActive.LocalWorld.Deploying;
 /// <param name="probe">The path of the script <c>probe</c> in the build's context.</param>
 internal sealed class DockerfileStages(string programs, string probe)
 {
-    private readonly string _runtime = Templates.Pinned("Dockerfile", "mcr.microsoft.com/dotnet/aspnet:10.0");
+    private readonly string _runtime = Templates.Pinned("Dockerfile", "mcr.microsoft.com/dotnet/aspnet:11.0");
 
     /// <summary>Its first stage compiles the programs.</summary>
     public static string OfShop()
@@ -16,7 +16,7 @@ internal sealed class DockerfileStages(string programs, string probe)
         var build = $"""
             # The images of a deployment; docker-compose.yml builds them. By itself: docker build --target silo --tag activeactive-silo .
             # {ShopLayout.HowToWrite.ReplaceLineEndings("\n# ")}
-            FROM {Templates.Pinned("Dockerfile", "mcr.microsoft.com/dotnet/sdk:10.0")} AS build
+            FROM {Templates.Pinned("Dockerfile", "mcr.microsoft.com/dotnet/sdk:11.0")} AS build
             WORKDIR /source
             COPY . .
             RUN for program in Silo Gateway Operator; do dotnet publish src/$program {Options} -o /programs/$program || exit 1; done

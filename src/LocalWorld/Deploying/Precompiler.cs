@@ -15,7 +15,7 @@ internal sealed partial class Precompiler
 {
     private const string Download = """
         <Project Sdk="Microsoft.NET.Sdk">
-          <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+          <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
           <ItemGroup>
             <PackageDownload Include="$(Compiler)" Version="[$(CompilerVersion)]" />
           </ItemGroup>

@@ -18,6 +18,8 @@ public sealed class PostgresProviderTests
     [Theory]
     [InlineData("Password='a,b/c';Username=u;Server=one:1,two:2;Database=d;SSL Mode=VerifyFull;Maximum Pool Size=8")]
     [InlineData("postgresql://u:a,b%2Fc@one:1,two:2/d?sslmode=verify-full&MaxPoolSize=8")]
+    [InlineData("Password='a,b/c';Username=u;Server=one:1,two:2;Database=d;SSL Mode=VerifyFull;Maximum Pool Size=8;multiplexing=False")]
+    [InlineData("postgresql://u:a,b%2Fc@one:1,two:2/d?sslmode=verify-full&MaxPoolSize=8&Multiplexing=false")]
     public void ConnectionString_InEitherForm_MeansTheSame(string text)
     {
         var (address, read) = (StoreKinds.ProviderOf(text)!.AddressOf(text), PostgresConnectionString.Parse(text));
@@ -41,6 +43,8 @@ public sealed class PostgresProviderTests
     [InlineData("Host=db;Database=d,password=secret")]
     [InlineData("Host=db;Password=a;secret=1")]
     [InlineData("Host=db;Port=secret")]
+    [InlineData("Host=db;Password=secret;Multiplexing=true")]
+    [InlineData("Host=db;Multiplexing=secret")]
     [InlineData("Host=db;Search Path=secret")]
     [InlineData("Host=db;Maximum Pool Size=3")]
     [InlineData("postgres://u:12/secret@db")]

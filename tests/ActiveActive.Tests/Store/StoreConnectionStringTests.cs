@@ -1,5 +1,6 @@
 using System.Net;
 using ActiveActive.Store;
+using StackExchange.Redis;
 
 namespace ActiveActive.Tests.Store;
 
@@ -23,6 +24,13 @@ public sealed class StoreConnectionStringTests
         Assert.Equal((user, password, tls, database),
             (configuration.User, configuration.Password, configuration.Ssl, configuration.DefaultDatabase));
     }
+
+    [Theory]
+    [InlineData("redis-a:6379", RedisProtocol.Resp2)]
+    [InlineData("redis://redis-a", RedisProtocol.Resp2)]
+    [InlineData("redis-a:6379,protocol=resp3", RedisProtocol.Resp3)]
+    public void Parse_TheProtocol_IsResp2UnlessAnotherIsNamed(string text, RedisProtocol expected) =>
+        Assert.Equal(expected, StoreConnectionString.Parse(text).Protocol);
 
     [Theory]
     [InlineData("redis-a:6379,password=hu,sh")]

@@ -34,7 +34,7 @@ public sealed class StoreFailuresTests
     [InlineData("LOADINGS", CallOutcome.Unknown)]
     [InlineData("", CallOutcome.Unknown)]
     public void ServerError_ByItsFirstWord_SaysWhatIsKnown(string answer, CallOutcome expected) =>
-        Assert.Equal(expected, StoreFailures.OutcomeOf(new RedisServerException(answer)));
+        Assert.Equal(expected, StoreFailures.OutcomeOf(new RedisServerException(RedisErrorKind.Unknown, CommandFlags.None, answer)));
 
     /// <summary>How the client library reports a break in mid-reply.</summary>
     [Fact]
@@ -60,7 +60,7 @@ public sealed class StoreFailuresTests
             Assert.False(StoreFailures.IsElsewhere(failure));
         }
 
-        var own = new RedisTimeoutException("late", CommandStatus.WaitingToBeSent);
+        var own = new RedisTimeoutException(CommandFlags.None, "late", CommandStatus.WaitingToBeSent);
         Assert.Same(own, StoreFailures.OfConnection(own));
     }
 
@@ -68,15 +68,18 @@ public sealed class StoreFailuresTests
     public void Connection_LostOrSlow_IsKnownOnlyBeforeSending()
     {
         Assert.Equal(CallOutcome.NotApplied,
-            StoreFailures.OutcomeOf(
-                new RedisConnectionException(ConnectionFailureType.SocketClosed, "gone", null, CommandStatus.WaitingToBeSent)));
+            StoreFailures.OutcomeOf(new RedisConnectionException(
+                ConnectionFailureType.SocketClosed, CommandFlags.None, "gone", null, CommandStatus.WaitingToBeSent)));
         Assert.Equal(CallOutcome.Unknown,
-            StoreFailures.OutcomeOf(new RedisConnectionException(ConnectionFailureType.SocketClosed, "gone", null, CommandStatus.Sent)));
+            StoreFailures.OutcomeOf(new RedisConnectionException(
+                ConnectionFailureType.SocketClosed, CommandFlags.None, "gone", null, CommandStatus.Sent)));
         Assert.Equal(CallOutcome.NotApplied,
-            StoreFailures.OutcomeOf(
-                new RedisConnectionException(ConnectionFailureType.UnableToConnect, "a server named by another is away")));
-        Assert.Equal(CallOutcome.NotApplied, StoreFailures.OutcomeOf(new RedisTimeoutException("late", CommandStatus.WaitingToBeSent)));
-        Assert.Equal(CallOutcome.Unknown, StoreFailures.OutcomeOf(new RedisTimeoutException("late", CommandStatus.WaitingInBacklog)));
+            StoreFailures.OutcomeOf(new RedisConnectionException(
+                ConnectionFailureType.UnableToConnect, CommandFlags.None, "a server named by another is away")));
+        Assert.Equal(CallOutcome.NotApplied,
+            StoreFailures.OutcomeOf(new RedisTimeoutException(CommandFlags.None, "late", CommandStatus.WaitingToBeSent)));
+        Assert.Equal(CallOutcome.Unknown,
+            StoreFailures.OutcomeOf(new RedisTimeoutException(CommandFlags.None, "late", CommandStatus.WaitingInBacklog)));
         Assert.Equal(CallOutcome.Unknown, StoreFailures.OutcomeOf(new TimeoutException()));
     }
 }

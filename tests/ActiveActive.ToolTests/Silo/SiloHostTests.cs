@@ -69,7 +69,8 @@ public sealed class SiloHostTests : IClassFixture<PrivateRedis>
         using var silo = new TestSilo();
         await using var app = silo.Build().App;
         var serializer = app.Services.GetRequiredService<Serializer>();
-        var failure = new StoreException(CallOutcome.Unknown, "no answer", new RedisTimeoutException("late", CommandStatus.Sent));
+        var timeout = new RedisTimeoutException(CommandFlags.None, "late", CommandStatus.Sent);
+        var failure = new StoreException(CallOutcome.Unknown, "no answer", timeout);
 
         var told = serializer.Deserialize<Exception>(serializer.SerializeToArray<Exception>(failure));
 
