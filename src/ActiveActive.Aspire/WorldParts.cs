@@ -66,10 +66,12 @@ internal static class WorldParts
             foreach (var argument in sites.Resource.Planned(part).Command.Skip(1)) context.Args.Add(argument);
         }));
 
+#pragma warning disable CS0618 // Its successor makes no ProjectResource, which app hosts get from us and configure.
     private static IResourceBuilder<ProjectResource> AddProject<TProject>(IResourceBuilder<ActiveActiveResource> sites, string part)
         where TProject : IProjectMetadata, new() =>
         Add(sites, part, sites.ApplicationBuilder.AddProject<TProject>($"{sites.Resource.Name}-{part}"))
             .WithHealthCheck(Check(sites, part, () => [part])).WaitForCompletion(Find(sites, Groups));
+#pragma warning restore CS0618
 
     private static IResourceBuilder<T> Add<T>(IResourceBuilder<ActiveActiveResource> sites, string part, IResourceBuilder<T> resource)
         where T : IResourceWithEnvironment

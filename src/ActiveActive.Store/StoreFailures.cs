@@ -63,7 +63,8 @@ public static class StoreFailures
     internal static Exception OfConnection(Exception failure) => failure is RedisException or TimeoutException
         ? failure
         : new RedisConnectionException(
-            ConnectionFailureType.InternalFailure, CommandFlags.CommandRetryNever, $"the connection was closed: {failure.Message}", failure);
+            ConnectionFailureType.InternalFailure, CommandFlags.CommandRetryNever,
+            $"the connection was closed: {failure.Message}", failure);
 
     /// <summary>
     /// Whether nothing ran because the server is the wrong one, has changed, or is disconnected. If so, it is worth looking for the server

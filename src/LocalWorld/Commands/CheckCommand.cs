@@ -39,8 +39,10 @@ internal static partial class CheckCommand
             var path = parsed.GetRequiredValue(program);
             var (text, code) = await CheckAsync(
                 path, parsed.GetValue(settings) ?? [], parsed.GetValue(environment), TimeSpan.FromSeconds(parsed.GetValue(timeout)));
-            if (code == Failed) await parsed.InvocationConfiguration.Error.WriteLineAsync($"cannot check '{path}': {text.TrimEnd()}");
-            else await parsed.InvocationConfiguration.Output.WriteAsync(text);
+            if (code == Failed)
+                await parsed.InvocationConfiguration.Error.WriteLineAsync(
+                    $"cannot check '{path}': {text.TrimEnd()}", CancellationToken.None);
+            else await parsed.InvocationConfiguration.Output.WriteAsync(text, CancellationToken.None);
             return code;
         });
         return command;

@@ -22,7 +22,8 @@ internal static class IssuerCommand
             }
             catch (Exception error) when (error is IOException or SocketException)
             {
-                await parsed.InvocationConfiguration.Error.WriteLineAsync($"localworld: {error.Message} Choose another --port.");
+                await parsed.InvocationConfiguration.Error.WriteLineAsync(
+                    $"localworld: {error.Message} Choose another --port.", CancellationToken.None);
                 return 1;
             }
 
@@ -32,7 +33,7 @@ internal static class IssuerCommand
                   --gateway-setting Operators:Issuer={issuer.Url} --gateway-setting Operators:ClientId=console
                 a customer's token:  curl '{issuer.Url}/token?sub=ann&aud=shop&scope=shop.buy'
                 an operator's token: curl '{issuer.Url}/token?sub=bob&aud=console&roles=operate'
-                """);
+                """, CancellationToken.None);
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, issuer.Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return 0;

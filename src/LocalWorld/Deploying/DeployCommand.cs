@@ -69,7 +69,7 @@ internal sealed class DeployCommand
                 when (error is WorldException or IOException or UnauthorizedAccessException or OperationCanceledException)
             {
                 var why = error is OperationCanceledException ? "interrupted. Run it again." : error.Message;
-                await parsed.InvocationConfiguration.Error.WriteLineAsync($"cannot deploy: {why}");
+                await parsed.InvocationConfiguration.Error.WriteLineAsync($"cannot deploy: {why}", CancellationToken.None);
                 return Failed;
             }
         });
@@ -122,10 +122,10 @@ internal sealed class DeployCommand
         var slot = folder.Earlier?.Slot ?? MachineSlot.Choose(choices, neighbours);
 
         using var programs = new PublishedPrograms();
-        await output.WriteLineAsync($"publishing {Path.GetFileName(choices.Project)}");
+        await output.WriteLineAsync($"publishing {Path.GetFileName(choices.Project)}", stop);
         var silo = await programs.AddSiloAsync(Path.GetFullPath(choices.Project, folder.Root), stop);
         var (facts, warnings) = await programs.ExamineAsync(silo, new(folder, "silo"));
-        if (choices.FrontEnd is not null) await output.WriteLineAsync($"publishing {Path.GetFileName(choices.FrontEnd)}");
+        if (choices.FrontEnd is not null) await output.WriteLineAsync($"publishing {Path.GetFileName(choices.FrontEnd)}", stop);
         var front = choices.FrontEnd is null ? null
             : await programs.AddFrontEndAsync(Path.GetFullPath(choices.FrontEnd, folder.Root), stop);
         if (front is not null)
@@ -140,7 +140,7 @@ internal sealed class DeployCommand
         var name = folder.Earlier?.Name ?? DeploymentPlan.NameOf(silo, Path.GetFileName(folder.Root));
         var deployment = new DeploymentPlan(name, choices, facts, silo, front, Tag: "") { Slot = slot };
 
-        foreach (var warning in warnings) await output.WriteLineAsync(warning);
+        foreach (var warning in warnings) await output.WriteLineAsync(warning, CancellationToken.None);
         Refuse(deployment.Collisions(neighbours));
         Refuse(deployment.Problems(folder.Earlier, programs.SiloHas).Concat(warnings is [] || parsed.GetValue(_despiteWarnings) ? []
             : ["by the warnings above, the sites could give different answers. Follow them, or pass --despite-warnings."]));
@@ -149,11 +149,11 @@ internal sealed class DeployCommand
         deployment = deployment with { Tag = programs.Tag(folder.EditOf($"{DeploymentFiles.Hidden}/Dockerfile")) };
         var offered = await folder.WriteAsync(deployment, DeploymentFiles.Of(deployment), () => MakeSecretsAsync(folder, deployment, stop));
         programs.CopyTo(folder.PathOf($"{DeploymentFiles.Hidden}/programs"));
-        foreach (var line in Summary(deployment, shown)) await output.WriteLineAsync(line);
+        foreach (var line in Summary(deployment, shown)) await output.WriteLineAsync(line, CancellationToken.None);
         foreach (var file in offered)
             await output.WriteLineAsync(
                 $"but first: you have edited {shown}/{file}, so it lacks what has changed in {file}{DeploymentFolder.Offered}. Merge that "
-                + "in, and delete it.");
+                + "in, and delete it.", CancellationToken.None);
         return offered is [] ? 0 : NeedsMerging;
     }
 

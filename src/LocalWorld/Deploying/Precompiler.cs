@@ -98,7 +98,7 @@ internal sealed partial class Precompiler
         var missing = assemblies.Where(assembly => !File.Exists(assembly.Value)).ToArray();
         foreach (var (index, (assembly, image)) in missing.Index())
         {
-            if (index % 20 == 0) await output.WriteLineAsync($"precompiling: {missing.Length - index} assemblies to go");
+            if (index % 20 == 0) await output.WriteLineAsync($"precompiling: {missing.Length - index} assemblies to go", stop);
             await CompileOneAsync(assembly, image, output, stop);
         }
 
@@ -140,7 +140,7 @@ internal sealed partial class Precompiler
         }
         catch (WorldException error)
         {
-            await output.WriteLineAsync($"{error.Message.Split('\n')[0]} It stays as it is.");
+            await output.WriteLineAsync($"{error.Message.Split('\n')[0]} It stays as it is.", stop);
         }
         finally
         {

@@ -57,7 +57,7 @@ internal sealed class PublishedPrograms : IDisposable
         }
         catch (WorldException error)
         {
-            await output.WriteLineAsync($"the programs are not precompiled, so each start takes longer: {error.Message}");
+            await output.WriteLineAsync($"the programs are not precompiled, so each start takes longer: {error.Message}", stop);
         }
     }
 

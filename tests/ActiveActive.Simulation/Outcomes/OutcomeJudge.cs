@@ -83,14 +83,14 @@ public sealed class OutcomeJudge(JudgeOptions options, params IReadOnlyCollectio
             graphs, graph => new GraphRun(graph, Interlocked.Increment(ref _ids), (graph.Value.Races ? early : late).Task));
         foreach (var run in runs) _runs.ById[run.Id] = run;
         var calls = Array.ConvertAll(runs, run => SendAsync(world, run));
-        await Task.WhenAny(Task.WhenAll(runs.Zip(calls, (run, call) => Task.WhenAny(run.AtBreak, call))), Task.Delay(options.Patience));
+        await AtMostAsync(Task.WhenAll(runs.Zip(calls, (run, call) => Task.WhenAny(run.AtBreak, call))), options.Patience);
 
         early.SetResult();
         var breaking = world.BreakAsync();
-        await Task.WhenAny(breaking, Task.Delay(Lead));
+        await AtMostAsync(breaking, Lead);
         late.SetResult();
-        await Task.WhenAny(Task.WhenAll(runs.Zip(calls, (run, call) => run.WhenAnsweredAsync(call))),
-            Task.Delay(fault == Fault.HandOver ? options.Patience : Duration));
+        await AtMostAsync(Task.WhenAll(runs.Zip(calls, (run, call) => run.WhenAnsweredAsync(call))),
+            fault == Fault.HandOver ? options.Patience : Duration);
 
         await world.RecoverAsync(breaking);
         var before = Array.ConvertAll(runs, run => run.Attempts);
@@ -98,6 +98,9 @@ public sealed class OutcomeJudge(JudgeOptions options, params IReadOnlyCollectio
         await world.Sites.SettledAsync();
         return await Task.WhenAll(runs.Zip(before, (run, attempts) => CheckAsync(world, run, attempts)));
     }
+
+    private static async Task AtMostAsync(Task work, TimeSpan timeout) =>
+        await work.WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task<Finding?> CheckAsync(FaultySites world, GraphRun run, Attempt[] before)
     {

@@ -78,7 +78,7 @@ public sealed class ClientAgainstGatewayTests(ShopGateway gateway)
             output, error, _ => null, CancellationToken.None);
 
         Assert.Equal((0, ""), (code, error.ToString()));
-        var summary = JsonDocument.Parse(output.ToString()).RootElement;
+        var summary = JsonElement.Parse(output.ToString());
         Assert.Equal(0, summary.GetProperty("failed").GetInt64());
         Assert.Equal(0, summary.GetProperty("verification").GetProperty("unchecked").GetInt32());
         Assert.True(summary.GetProperty("verification").GetProperty("checked").GetInt32() > 20);

@@ -73,7 +73,7 @@ public sealed class ConflictLedgerTests
         var shown = await gateway.RunAsync("conflicts", "show", id);
         Assert.Contains("recorded", shown.Output, StringComparison.Ordinal);
         var replayed = await gateway.RunAsync("conflicts", "replay", id[..8], "--json");
-        Assert.Equal((0, "replayed"), (replayed.Code, JsonDocument.Parse(replayed.Output).RootElement.GetProperty("fate").GetString()));
+        Assert.Equal((0, "replayed"), (replayed.Code, JsonElement.Parse(replayed.Output).GetProperty("fate").GetString()));
         Assert.Equal(1, (await gateway.RunAsync("conflicts", "replay", "ffffffff")).Code);
         Assert.DoesNotContain("replayed", listed.Output + shown.Output, StringComparison.Ordinal);
         Assert.Single((await gateway.RunAsync("conflicts", "list", "--since", "1h")).Output.Split('\n'), l =>

@@ -33,7 +33,7 @@ public sealed class EscapeSequenceTests
 
         new Screen(output, output, json: true).Document(new { Reason = Hostile });
 
-        Assert.Equal(Hostile, JsonDocument.Parse(output.ToString()).RootElement.GetProperty("reason").GetString());
+        Assert.Equal(Hostile, JsonElement.Parse(output.ToString()).GetProperty("reason").GetString());
         Assert.Equal(-1, output.ToString().IndexOfAny(['\u001b', '\u009b', '\u007f', '\u202e']));
     }
 

@@ -65,7 +65,7 @@ internal sealed class AdminGateway : IAsyncDisposable
     public async Task<(int Code, long States)> VerifyAsync(string wait)
     {
         var (code, output) = await RunAsync("verify", "--wait", wait, "--json");
-        Assert.True(JsonDocument.Parse(output).RootElement.TryGetProperty("states", out var states), output);
+        Assert.True(JsonElement.Parse(output).TryGetProperty("states", out var states), output);
         return (code, states.GetInt64());
     }
 

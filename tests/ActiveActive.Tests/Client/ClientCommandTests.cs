@@ -106,7 +106,7 @@ public sealed class ClientCommandTests : ClientTests
         await using var stub = await StubShop.StartAsync();
         Variables["ACTIVEACTIVE_GATEWAY"] = stub.Url.ToString();
 
-        var document = JsonDocument.Parse(await OkAsync("shop", "add", "c", "apple", "3", "--json")).RootElement;
+        var document = JsonElement.Parse(await OkAsync("shop", "add", "c", "apple", "3", "--json"));
 
         Assert.Equal(3, document.GetProperty("value").GetProperty("items")[0].GetProperty("quantity").GetInt64());
         Assert.Equal("a", document.GetProperty("served").GetProperty("site").GetString());
@@ -131,6 +131,6 @@ public sealed class ClientCommandTests : ClientTests
         var (code, output, error) = await RunAsync("shop", "order", "missing", "--json", "--gateway", stub.Url.ToString());
 
         Assert.Equal((1, ""), (code, output));
-        Assert.Equal("not-found", JsonDocument.Parse(error).RootElement.GetProperty("error").GetString());
+        Assert.Equal("not-found", JsonElement.Parse(error).GetProperty("error").GetString());
     }
 }

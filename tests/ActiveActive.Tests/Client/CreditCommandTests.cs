@@ -28,7 +28,7 @@ public sealed class CreditCommandTests : ClientTests
         await using var stub = await StartAsync();
         stub.LoseAnswer = (_, number) => number == 1;
 
-        var document = JsonDocument.Parse(await CreditAsync("transfer", "ann", "bob", "3", "--json")).RootElement;
+        var document = JsonElement.Parse(await CreditAsync("transfer", "ann", "bob", "3", "--json"));
 
         Assert.NotEqual(1, document.GetProperty("served").GetProperty("attempts").GetInt32());
         Assert.Equal(700, document.GetProperty("value").GetProperty("fromCredit").GetProperty("cents").GetInt64());

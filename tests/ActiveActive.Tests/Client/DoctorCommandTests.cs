@@ -20,7 +20,7 @@ public sealed class DoctorCommandTests : ClientTests
         Assert.Equal(
             ["store-b is down (for 30 s)", "  do: start it again", "  so: site b does not serve"],
             text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.TrimEnd()));
-        Assert.Equal(1, JsonDocument.Parse(json).RootElement.GetProperty("findings").GetArrayLength());
+        Assert.Equal(1, JsonElement.Parse(json).GetProperty("findings").GetArrayLength());
     }
 
     [Fact]

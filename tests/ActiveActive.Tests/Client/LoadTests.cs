@@ -163,7 +163,7 @@ public sealed class LoadTests
             ["load", "--json", "--timeout", $"{LastResort.Limit.TotalSeconds}", "--gateway", stub.Url.ToString(), "--run-id", "test",
                 .. args], output, error, _ => null, CancellationToken.None);
         Assert.Equal("", error.ToString());
-        return (code, JsonDocument.Parse(output.ToString()).RootElement);
+        return (code, JsonElement.Parse(output.ToString()));
     }
 
     /// <summary>Refuses every connection, and none before it is told to.</summary>

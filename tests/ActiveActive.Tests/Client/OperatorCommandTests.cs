@@ -14,7 +14,7 @@ public sealed class OperatorCommandTests : ClientTests
         Publish(admin);
 
         var text = await OkAsync("status", "--world", Folder);
-        var json = JsonDocument.Parse(await OkAsync("status", "--world", Folder, "--json")).RootElement;
+        var json = JsonElement.Parse(await OkAsync("status", "--world", Folder, "--json"));
 
         Assert.Contains("gateway-a", text, StringComparison.Ordinal);
         Assert.Contains("no fault is active", text, StringComparison.Ordinal);

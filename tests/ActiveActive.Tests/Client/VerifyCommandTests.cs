@@ -51,7 +51,7 @@ public sealed class VerifyCommandTests : ClientTests
         Assert.Contains("DIFFERENT: 2 of 3 grains", output, StringComparison.Ordinal);
         Assert.Matches(@"cart/\[other\].*differs", output);
         Assert.Matches("cart/missing.*site b lacks it", output);
-        var result = JsonDocument.Parse(json).RootElement;
+        var result = JsonElement.Parse(json);
         Assert.Equal((1, false, 2), (jsonCode, result.GetProperty("identical").GetBoolean(), result.GetProperty("differing").GetInt32()));
         Assert.Equal(JsonValueKind.Null, result.GetProperty("differences")[1].GetProperty("hashes").GetProperty("b").ValueKind);
     }
@@ -71,7 +71,7 @@ public sealed class VerifyCommandTests : ClientTests
 
         var (code, output, _) = await RunAsync("verify", "--world", Folder, "--wait", "60", "--json");
 
-        Assert.Equal((0, 2), (code, JsonDocument.Parse(output).RootElement.GetProperty("passes").GetInt32()));
+        Assert.Equal((0, 2), (code, JsonElement.Parse(output).GetProperty("passes").GetInt32()));
     }
 
     /// <summary>S28.</summary>

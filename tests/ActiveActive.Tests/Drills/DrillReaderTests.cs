@@ -100,5 +100,5 @@ public sealed class DrillReaderTests
     }
 
     private static DrillPlan Read(string drill, string site = "a") =>
-        new DrillReader(SiteId.Parse(site), Sites).Read(JsonDocument.Parse(drill).RootElement);
+        new DrillReader(SiteId.Parse(site), Sites).Read(JsonElement.Parse(drill));
 }
