@@ -68,7 +68,7 @@ public sealed class DeployedDrillTests
         drill = world.DrillAsync(LongPause);
         await world.ToldAsync(drill, "begin pause hub:b 600");
         await Until.HoldsAsync("the second step", async () => await world.RunAsync(["drill", "list", "--json"]) is var (_, text)
-            && JsonDocument.Parse(text).RootElement.TryGetProperty("run", out var run) && run.GetProperty("step").GetInt32() == 2
+            && JsonElement.Parse(text).TryGetProperty("run", out var run) && run.GetProperty("step").GetInt32() == 2
                 ? null : "the first");
         await world.StopGatewayAsync("b");
         await world.StartGatewayAsync("b");

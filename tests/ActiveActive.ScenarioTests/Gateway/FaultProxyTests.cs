@@ -78,9 +78,9 @@ public sealed class FaultProxyTests(ShopGateway shop) : IAsyncLifetime
 
         await Send("POST", "/admin/faults", """{"kind":"pause","target":"a-1"}""");
 
-        Assert.Equal("fault.start a-1 intended", Act(JsonDocument.Parse(Assert.Single(recorded)).RootElement));
+        Assert.Equal("fault.start a-1 intended", Act(JsonElement.Parse(Assert.Single(recorded))));
         Assert.Equal(["fault.start a-1 intended", "fault.start a-1 done"],
-            File.ReadAllLines(AuditFile).Select(l => Act(JsonDocument.Parse(l).RootElement)));
+            File.ReadAllLines(AuditFile).Select(l => Act(JsonElement.Parse(l))));
     }
 
     [Fact]

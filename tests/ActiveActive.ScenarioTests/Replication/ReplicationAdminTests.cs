@@ -26,7 +26,7 @@ public sealed class ReplicationAdminTests
         await Words(sites.A, "only-a").Add("at a", default, Ack.Local);
 
         var (code, output) = await gateway.RunAsync("verify", "--wait", "0", "--json");
-        var result = JsonDocument.Parse(output).RootElement;
+        var result = JsonElement.Parse(output);
         Assert.Equal((1, 21L, 2L), (code, result.GetProperty("states").GetInt64(), result.GetProperty("differing").GetInt64()));
         Assert.Equal(
             ["test.words/only-a lacking b", "test.words/shared/3 lacking "],
@@ -98,7 +98,7 @@ public sealed class ReplicationAdminTests
 
         var (code, output) = await gateway.RunAsync("repair", "--site", "a", "--partition", $"{partition}", "--json");
         Assert.Equal(0, code);
-        var repaired = JsonDocument.Parse(output).RootElement;
+        var repaired = JsonElement.Parse(output);
         Assert.Equal((1, 0, 1),
             (repaired.GetProperty("partitions").GetInt32(), repaired.GetProperty("sent").GetInt32(),
                 repaired.GetProperty("received").GetInt32()));

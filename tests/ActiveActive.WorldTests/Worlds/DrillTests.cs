@@ -44,7 +44,7 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
         TestContext.Current.TestOutputHelper?.WriteLine($"{output}{error}");
         Assert.Equal(0, code);
         using var admin = Admin();
-        var report = JsonDocument.Parse(await admin.GetDrillReportAsync("last", "json", TestContext.Current.CancellationToken)).RootElement;
+        var report = JsonElement.Parse(await admin.GetDrillReportAsync("last", "json", TestContext.Current.CancellationToken));
         Assert.Equal(("loss", "Passed"), (report.GetProperty("drill").GetString(), report.GetProperty("outcome").GetString()));
         Assert.True(report.GetProperty("figures")[0].GetProperty("value").GetDouble() > 100, "hardly anything was written");
         Assert.Equal((13, ""), (report.GetProperty("verdicts").GetArrayLength(), report.GetProperty("left").GetString()));
@@ -69,7 +69,7 @@ public sealed partial class DrillTests(EmbeddedWorld world) : WorldTests(world)
 
         Assert.Equal(5, files.Length);
         Assert.All(files, file => Assert.Empty(
-            JsonDocument.Parse(File.ReadAllText(file)).RootElement.GetProperty("panels").EnumerateArray()
+            JsonElement.Parse(File.ReadAllText(file)).GetProperty("panels").EnumerateArray()
                 .SelectMany(p => p.GetProperty("targets").EnumerateArray())
                 .SelectMany(t => Metric().Matches(Labels().Replace(t.GetProperty("expr").GetString()!, "")))
                 .Select(m => m.Value).Except(exported)));
