@@ -129,7 +129,7 @@ internal sealed class Deployed : IAsyncDisposable
         ["drill", "run", _secrets.Write("mine.json", $$"""{ "name": "mine", "steps": [{{steps}}] }"""), "--site", "b", "--force",
             "--fault-command", Program], stop);
 
-    public async Task<JsonElement> ReportAsync() => JsonDocument.Parse((await RunAsync(["drill", "report", "--json"])).Text).RootElement;
+    public async Task<JsonElement> ReportAsync() => JsonElement.Parse((await RunAsync(["drill", "report", "--json"])).Text);
 
     /// <summary>Waits until the program is run with some words, and lets it end once something is done.</summary>
     public async Task ToldAsync(Task<(int Code, string Text)> command, string words, Func<Task>? act = null)

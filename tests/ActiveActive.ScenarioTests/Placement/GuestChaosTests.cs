@@ -106,7 +106,12 @@ public sealed class GuestChaosTests
     private async Task WhileTimePassesAsync(Task work)
     {
         var limited = work.WaitAsync(LastResort.Limit);
-        while (await Task.WhenAny(limited, Task.Delay(50)) != limited) _sites.Advance(TimeSpan.FromMilliseconds(150));
+        while (!limited.IsCompleted)
+        {
+            await limited.WaitAsync(TimeSpan.FromMilliseconds(50)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!limited.IsCompleted) _sites.Advance(TimeSpan.FromMilliseconds(150));
+        }
+
         await limited;
     }
 

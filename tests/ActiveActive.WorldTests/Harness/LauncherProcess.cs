@@ -108,7 +108,8 @@ internal sealed class LauncherProcess : IAsyncDisposable
     /// <summary>Waits for the end, and returns the exit code.</summary>
     public async Task<int> ExitAsync(TimeSpan within)
     {
-        if (await Task.WhenAny(_exited.Task, Task.Delay(within)) != _exited.Task)
+        await _exited.Task.WaitAsync(within).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_exited.Task.IsCompleted)
             Assert.Fail($"the launcher has not ended within {within.TotalSeconds:0} s; last events: {LastEvents()}");
         await _process.WaitForExitAsync();
         return _process.ExitCode;
@@ -171,7 +172,8 @@ internal sealed class LauncherProcess : IAsyncDisposable
         {
             Posix.Signal(Pid, LocalWorld.Processes.PosixSignal.Continue);
             Posix.Signal(Pid, LocalWorld.Processes.PosixSignal.Terminate);
-            if (await Task.WhenAny(_exited.Task, Task.Delay(LastResort.Limit)) != _exited.Task) _process.Kill();
+            await _exited.Task.WaitAsync(LastResort.Limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!_exited.Task.IsCompleted) _process.Kill();
             await _exited.Task;
         }
 
