@@ -17,7 +17,7 @@ internal sealed class Http2Opening(Stream inner, Func<Func<CancellationToken, Ta
     private const int TypeOffset = 3;
     private const byte SettingsType = 4;
 
-    private readonly TaskCompletionSource<bool> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>What was read here, and not yet by the handler.</summary>
     private ReadOnlyMemory<byte> _ahead;
@@ -36,10 +36,12 @@ internal sealed class Http2Opening(Stream inner, Func<Func<CancellationToken, Ta
         try
         {
             await asPartOfConnecting(limit => ExchangeAsync(preface, limit), cancellationToken);
+            _opened.SetResult();
         }
-        finally
+        catch (Exception error)
         {
-            _opened.SetResult(!_ahead.IsEmpty);
+            _opened.SetException(error);
+            throw;
         }
     }
 
@@ -60,8 +62,8 @@ internal sealed class Http2Opening(Stream inner, Func<Func<CancellationToken, Ta
 
     private async ValueTask<int> CatchUpAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        // If it has not opened, the write says why.
-        if (!await _opened.Task.WaitAsync(cancellationToken)) return 0;
+        // A read fails as the opening did: the handler reports whichever comes first, and only that failure says that nothing was sent.
+        await _opened.Task.WaitAsync(cancellationToken);
         var count = Math.Min(buffer.Length, _ahead.Length);
         _ahead[..count].CopyTo(buffer);
         _ahead = _ahead[count..];
