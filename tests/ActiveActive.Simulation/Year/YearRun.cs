@@ -51,7 +51,7 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
     }
 
     private static Task<ConnectionMultiplexer> ConnectAsync(DurableRedis store) =>
-        ConnectionMultiplexer.ConnectAsync($"{store.ConnectionString},allowAdmin=true,asyncTimeout=60000,$SUBSCRIBE=");
+        ConnectionMultiplexer.ConnectAsync($"{store.ConnectionString},allowAdmin=true,asyncTimeout=60000,protocol=resp2,$SUBSCRIBE=");
 
     private async Task<YearResult> RunAsync(Action<Month>? onMonth, CancellationToken cancellationToken)
     {

@@ -18,10 +18,14 @@ public sealed class RedisLoneNodeTests() : StoreServerTests(new RedisClusterProc
         await using var link = await StoreLink.ConnectAsync(configuration, configuration.EndPoints[0]);
         var before = attempts.Count;
 
-        // Each round makes two connections. A server that knows its address causes none.
+        // The library begins once it has considered that node for a command without a key. A server that knows its address causes none.
         var isListedWithout = ((string)(await link.Database.ExecuteAsync("CLUSTER", "NODES"))!).Contains(" :", StringComparison.Ordinal);
-        await Until.HoldsAsync("a second round of attempts", () =>
-            Task.FromResult(!isListedWithout || link.IsOver || attempts.Count > before + 2 ? null : "there was none"));
+        await Until.HoldsAsync("two more attempts", async () =>
+        {
+            if (!isListedWithout || link.IsOver || attempts.Count >= before + 2) return null;
+            await link.Database.ExecuteAsync("CLUSTER", "NODES");
+            return $"there were {attempts.Count - before}";
+        });
 
         Assert.False(link.IsOver);
         Assert.Equal(1, await link.Database.StringIncrementAsync("n", flags: link.Flags));
@@ -35,7 +39,7 @@ public sealed class RedisLoneNodeTests() : StoreServerTests(new RedisClusterProc
 
         public override ValueTask<EndPoint?> GetSocketConnectEndpointAsync(EndPoint endpoint, CancellationToken cancellationToken)
         {
-            Interlocked.Increment(ref _count);
+            if (endpoint is DnsEndPoint { Port: 0 }) Interlocked.Increment(ref _count);
             return new(endpoint);
         }
     }
