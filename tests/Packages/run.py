@@ -27,7 +27,7 @@ REFERENCE = re.compile(r"dotnet add reference \.\./ActiveActive\.Orleans/src/(\S
 LAUNCHER = "dotnet run -c Release --project ../ActiveActive.Orleans/src/LocalWorld --"
 PATIENCE = 600
 NOBODY_LISTENS = 7  # curl's exit code
-QUIET = {"DOTNET_NOLOGO": "1", "ASPIRE_VERSION_CHECK_DISABLED": "true", "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT": "true"}
+QUIET = {"DOTNET_NOLOGO": "1", "ASPIRE_VERSION_CHECK_DISABLED": "true", "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT": "true", "ASPIRE_CLI_TELEMETRY_OPTOUT": "1"}
 began = time.monotonic()
 
 
@@ -212,6 +212,12 @@ def try_app_host(reader: Reader, translate) -> None:
         file = place / re.findall(r"`(AppHost/[\w./]+)`", before)[-1]
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(translate(code))
+    # 'dotnet run' hands an app host to Aspire's command line, which it could not fetch in its own network.
+    version = re.findall(r"Aspire.AppHost.Sdk/([\d.]+)", files[0][2])[0]
+    reader.run(f"dotnet tool install Aspire.Cli --version {version} --tool-path aspire")
+    reader.environment["PATH"] = f"{place}/aspire:{reader.environment['PATH']}"
+    # That also makes and trusts a certificate, which must not be in the home of whoever runs this.
+    reader.environment["HOME"] = str(place)
     say(f"  {start.strip()}")
     reader.leave_running(start.strip())
     silos: dict[str, str] = {}
