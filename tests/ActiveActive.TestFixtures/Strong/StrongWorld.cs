@@ -59,9 +59,6 @@ internal sealed class StrongWorld : IAsyncDisposable
         PeerSilence = TimeSpan.FromSeconds(1), RejoinEvery = Patient.RejoinEvery,
     };
 
-    /// <summary>With this many groups, each of two silos is preferred for some.</summary>
-    private const int SpreadGroups = 4;
-
     private readonly string _folder = TestFolder.Create();
     private readonly Dictionary<string, StrongSilo> _silos = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _ending = new();
@@ -131,11 +128,10 @@ internal sealed class StrongWorld : IAsyncDisposable
                     if (world.ServerOf(group) is { } server && server.Site != A) server.Engine.HandOver(group, A);
                 return world.Groups.All(g => world.ServerOf(g)?.Site == A);
             });
-            // A silo that started alone took all groups; it rebalances once the other has been up for a while.
-            if (world.Groups.Count() >= SpreadGroups)
-                await world.UntilAsync(
-                    "every silo of site a serves some",
-                    () => world.Places.Where(p => p.Site == A).All(p => world.Groups.Any(g => world.ServerOf(g)?.Name == p.Name)));
+            // A silo takes the groups of one that is late. It gives them back after a while, which must not be during the test.
+            await world.UntilAsync(
+                "every group is served by the silo that ranks first for it",
+                () => world.Groups.All(group => world.ServerOf(group)?.Name == world.FirstFor(group)));
             // A group can only be handed to a silo that has a session.
             await world.UntilAsync("every silo has a session", () => world.Places.All(world.HasSession));
             await Until.TrueAsync(
@@ -200,6 +196,10 @@ internal sealed class StrongWorld : IAsyncDisposable
 
     /// <summary>The silo that serves a group now.</summary>
     public StrongSilo? ServerOf(GroupId group) => Silos.FirstOrDefault(s => s.Ownership.Find(group) is { IsServedHere: true });
+
+    /// <summary>The silo of site a at which rebalancing leaves a group.</summary>
+    private string? FirstFor(GroupId group) =>
+        Places.Where(place => place.Site == A).Select(place => place.Name).MinBy(silo => SiloOwnership.Weight(group, silo));
 
     /// <summary>Whether the arbiter has heard of a silo.</summary>
     private bool HasSession(StrongPlace place) => Arbiter.ReadAsync([OwnershipKeys.Session(place.Site, place.Name)], CancellationToken.None)

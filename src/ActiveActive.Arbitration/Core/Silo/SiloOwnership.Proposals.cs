@@ -253,7 +253,7 @@ public sealed partial class SiloOwnership
         _view.Sessions.Where(s => s.Site == site && s.IsLive(now, _timings) && s.Reaches(record));
 
     /// <summary>Rendezvous hashing: every silo computes the same order, and one that comes or goes moves only its own share.</summary>
-    private static ulong Weight(GroupId group, string silo)
+    internal static ulong Weight(GroupId group, string silo)
     {
         Span<byte> hash = stackalloc byte[32];
         SHA256.HashData(Encoding.UTF8.GetBytes($"{group.Value}/{silo}"), hash);
