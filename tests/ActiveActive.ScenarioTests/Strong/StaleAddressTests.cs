@@ -50,7 +50,8 @@ public sealed class StaleAddressTests
 
         var grains = await Task.WhenAll(Keys.Select(key => CallOnceAsync(sites, key)));
 
-        Assert.DoesNotContain(grains, grain => IsCachedAtGuest(sites, sites.Holder, grain));
+        // Orleans' lookup also reads the silo's own part of the directory, which has a relay until that has deactivated.
+        await Until.TrueAsync("the holder to forget the relays", () => !grains.Any(one => IsCachedAtGuest(sites, sites.Holder, one)));
     }
 
     [Fact]
