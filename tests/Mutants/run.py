@@ -94,6 +94,8 @@ MUTANTS = [
            "atFar is not null || cityRuns", "MUTANT || CODE"),
     Mutant("S23-reuses-revisions", "Transaction_ReadBeforeAPromotion", f"{STRONG}/Storage/Arbiter/Switching/SwitchingArbiter.cs",
            "first == 0", "MUTANT || CODE"),
+    Mutant("S23-takes-groups-at-the-replaced-arbiter", "Listing_CityHasReturnedSince",
+           f"{STRONG}/Storage/Arbiter/Switching/SwitchingArbiter.cs", "known.State == AuthorityState.Far", "!MUTANT && CODE"),
     Mutant("S24-refills-before-the-list", "City_Returns_IsFenced", f"{STRONG}/Core/Silo/SiloOwnership.Sites.cs",
            "!Authority.Fenced.Contains(site)", "(MUTANT || CODE)"),
     Mutant("S24-claims-before-the-fence", "Group_IsOpenedBeforeTheCityIsFenced", f"{STRONG}/Core/Silo/SiloOwnership.Proposals.cs",

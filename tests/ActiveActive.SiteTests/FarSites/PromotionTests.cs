@@ -1,6 +1,7 @@
 using System.Text;
 using ActiveActive.Arbitration;
 using ActiveActive.Operator.Far;
+using ActiveActive.Protocol.Ownership;
 using ActiveActive.Simulation.Sites;
 using ActiveActive.Testing;
 using ActiveActive.Tests.ManySites;
@@ -120,6 +121,11 @@ public sealed class PromotionTests
         Assert.Null(await back.LookAsync(Stop));
         await Until.TrueAsync("every silo to go by the city's arbiter", () =>
             sites.All.All(site => Engine(site).Reports.IsFar(sites["c"].Id)));
+        // A silo with a session from the far arbiter has yet to end it, and forgets the groups' holders then.
+        await Until.AnswerAsync(
+            "the city's silos to have sessions at its arbiter",
+            () => sites.World.Arbiter.ReadAsync([.. stores.Keys.Select(site => OwnershipKeys.Session(site, $"{site}-1"))], Stop),
+            read => read.Entries.All(session => session.Exists));
         return [.. lost.Select(one => $"{one.Cell.Split('/', '|')[1]} {State(one.Value)}").Order(StringComparer.Ordinal)];
 
         string State(ReadOnlyMemory<byte> value) =>

@@ -64,6 +64,23 @@ public sealed class AuthorityTests
         Assert.Equal((ArbiterCommitStatus.Conflict, ArbiterCommitStatus.Committed), (late.Status, fresh.Status));
     }
 
+    /// <summary>By then the far arbiter has a copy of the city's groups, in which a silo would find some without a holder.</summary>
+    [Fact]
+    public async Task Listing_CityHasReturnedSinceTheSiloLastLooked_IsNotTakenFromTheFarArbiter()
+    {
+        var arbiter = Open();
+        await PutAsync(_city, Key, [1]);
+        await PutAsync(_far, OwnershipKeys.Authority, Promoted.Encode());
+        var promoted = await arbiter.ListAsync(OwnershipKeys.Root, Stop);
+        await PutAsync(_far, OwnershipKeys.Authority, Promoted.Next(AuthorityState.Returning).Next(AuthorityState.City).Encode());
+
+        var beforeTheLook = await arbiter.ListAsync(OwnershipKeys.Root, Stop);
+        var afterTheLook = await LookAsync(arbiter, renewing: null);
+
+        Assert.Equal((true, false), (promoted.IsAvailable, beforeTheLook.IsAvailable));
+        Assert.Equal(1, afterTheLook.Entries[0].Value.Span[0]);
+    }
+
     [Fact]
     public void Choice_FarArbiterHasForgottenThePromotion_NeverGoesBack()
     {

@@ -123,6 +123,16 @@ internal sealed partial class SwitchingArbiter(
         _ => "the city is getting strong state back; if 'activeactive far return' was interrupted, run it again",
     };
 
+    /// <summary>
+    /// Whether the far arbiter has answered that the city's decides again. Its groups are then only a copy: a silo that took one there
+    /// would serve beside the city's holder.
+    /// </summary>
+    private static bool ShowsReturn(Authority known, ArbiterRead read) =>
+        known.State == AuthorityState.Far
+        && read.Entries.FirstOrDefault(entry => entry.Key == OwnershipKeys.Authority) is { } record
+        && Authority.In(record) is { State: AuthorityState.City } now
+        && now.Generation > known.Generation;
+
     private IArbiter? ArbiterOf(Authority? known) =>
         known?.State switch { AuthorityState.City => arbiters.City, AuthorityState.Far => arbiters.Far, _ => null };
 
@@ -131,6 +141,7 @@ internal sealed partial class SwitchingArbiter(
         var known = await ChooseAsync(cancellationToken).ConfigureAwait(false);
         if (ArbiterOf(known) is not { } arbiter) return ArbiterRead.Unavailable(WhyNone(known));
         var (read, first) = (await ask(arbiter).ConfigureAwait(false), known!.Generation * RevisionsPerGeneration);
+        if (ShowsReturn(known, read)) return ArbiterRead.Unavailable("the city has got strong state back; its arbiter is asked next");
         return first == 0 || !read.IsAvailable ? read : ArbiterRead.Found(new(read.Revision.Value + first), Raise(read.Entries, first));
     }
 
