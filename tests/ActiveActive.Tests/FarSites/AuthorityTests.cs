@@ -81,6 +81,22 @@ public sealed class AuthorityTests
         Assert.Equal(1, afterTheLook.Entries[0].Value.Span[0]);
     }
 
+    /// <summary>The return may have copied the records before the change. A caller that is in doubt reads it again.</summary>
+    [Fact]
+    public async Task Change_ReturnHasBegunSinceTheSiloLastLooked_IsNotAcknowledged()
+    {
+        var arbiter = Open();
+        await PutAsync(_far, OwnershipKeys.Authority, Promoted.Encode());
+        var early = await arbiter.CommitAsync(ArbiterTransaction.Empty.Put(Key, default, new byte[] { 1 }), Stop);
+        await PutAsync(_far, OwnershipKeys.Authority, Promoted.Next(AuthorityState.Returning).Encode());
+
+        var late = await arbiter.CommitAsync(ArbiterTransaction.Empty.Put(Key, early.Revision, new byte[] { 2 }), Stop);
+        var again = await arbiter.ReadAsync([Key], Stop);
+
+        Assert.Equal((ArbiterCommitStatus.Committed, ArbiterCommitStatus.Unknown), (early.Status, late.Status));
+        Assert.False(again.IsAvailable);
+    }
+
     [Fact]
     public void Choice_FarArbiterHasForgottenThePromotion_NeverGoesBack()
     {

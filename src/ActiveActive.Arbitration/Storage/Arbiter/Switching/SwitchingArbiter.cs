@@ -25,6 +25,8 @@ internal sealed partial class SwitchingArbiter(
     private const string Unknown = "this silo has started while the far site's arbiter does not answer, so it cannot know whether the far "
         + "site was promoted. Bring that arbiter back; or, if it was not, set FarSite:StartsAlone=true for this start";
 
+    private const string Replaced = "the far site's arbiter has not confirmed that it still decides; try again";
+
     private readonly Lock _gate = new();
     private Task _looking = Task.CompletedTask;
     private long? _lookedAt;
@@ -62,6 +64,8 @@ internal sealed partial class SwitchingArbiter(
         var first = known!.Generation * RevisionsPerGeneration;
         var commit = await arbiter.CommitAsync(transaction.Writes.Aggregate(ArbiterTransaction.Empty, Add), cancellationToken)
             .ConfigureAwait(false);
+        if (commit.Status == ArbiterCommitStatus.Committed && await MayBeReplacedAsync(known, cancellationToken).ConfigureAwait(false))
+            return ArbiterCommit.Unknown(Replaced);
         return commit with { Revision = Raise(commit.Revision, first), Current = Raise(commit.Current, first) };
 
         ArbiterTransaction Add(ArbiterTransaction to, ArbiterWrite write)
@@ -123,16 +127,6 @@ internal sealed partial class SwitchingArbiter(
         _ => "the city is getting strong state back; if 'activeactive far return' was interrupted, run it again",
     };
 
-    /// <summary>
-    /// Whether the far arbiter has answered that the city's decides again. Its groups are then only a copy: a silo that took one there
-    /// would serve beside the city's holder.
-    /// </summary>
-    private static bool ShowsReturn(Authority known, ArbiterRead read) =>
-        known.State == AuthorityState.Far
-        && read.Entries.FirstOrDefault(entry => entry.Key == OwnershipKeys.Authority) is { } record
-        && Authority.In(record) is { State: AuthorityState.City } now
-        && now.Generation > known.Generation;
-
     private IArbiter? ArbiterOf(Authority? known) =>
         known?.State switch { AuthorityState.City => arbiters.City, AuthorityState.Far => arbiters.Far, _ => null };
 
@@ -141,8 +135,20 @@ internal sealed partial class SwitchingArbiter(
         var known = await ChooseAsync(cancellationToken).ConfigureAwait(false);
         if (ArbiterOf(known) is not { } arbiter) return ArbiterRead.Unavailable(WhyNone(known));
         var (read, first) = (await ask(arbiter).ConfigureAwait(false), known!.Generation * RevisionsPerGeneration);
-        if (ShowsReturn(known, read)) return ArbiterRead.Unavailable("the city has got strong state back; its arbiter is asked next");
+        if (read.IsAvailable && await MayBeReplacedAsync(known, cancellationToken).ConfigureAwait(false))
+            return ArbiterRead.Unavailable(Replaced);
         return first == 0 || !read.IsAvailable ? read : ArbiterRead.Found(new(read.Revision.Value + first), Raise(read.Entries, first));
+    }
+
+    /// <summary>
+    /// Whether a return may have begun before the far arbiter's last answer, and after the last look. The city's arbiter may then miss a
+    /// change. And the groups may be only a copy of the city's: a silo that took one would serve beside its real holder.
+    /// </summary>
+    private async ValueTask<bool> MayBeReplacedAsync(Authority known, CancellationToken cancellationToken)
+    {
+        if (known.State != AuthorityState.Far) return false;
+        var read = await arbiters.Far.ReadAsync([OwnershipKeys.Authority], cancellationToken).ConfigureAwait(false);
+        return !read.IsAvailable || Authority.In(read.Entries[0]).Generation > known.Generation;
     }
 
     private async Task ChangeAsync(long? generation, CancellationToken cancellationToken)
