@@ -11,7 +11,7 @@ namespace ActiveActive.Silo;
 /// <param name="logger">For a collector that fails.</param>
 internal sealed partial class DashboardCollector(
     DashboardAudience audience, Func<ILifecycleParticipant<ISiloLifecycle>> collector, TimeProvider time,
-    ILogger<DashboardCollector> logger) : BackgroundService
+    ILogger<DashboardCollector> logger) : BackgroundLoop
 {
     private readonly Channel<bool> _looks = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -24,7 +24,7 @@ internal sealed partial class DashboardCollector(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         while (true)
         {

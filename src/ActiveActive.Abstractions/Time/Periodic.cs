@@ -21,9 +21,9 @@ internal sealed class Periodic(TimeSpan interval, TimeProvider time)
             if (RunsAtOnce) await RunOnceAsync(work, stop).ConfigureAwait(false);
             while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false)) await RunOnceAsync(work, stop).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (Exception) when (stop.IsCancellationRequested)
         {
-            // The stop is the normal end.
+            // The stop is the normal end, also if it makes the work fail with something other than a cancellation.
         }
     }
 

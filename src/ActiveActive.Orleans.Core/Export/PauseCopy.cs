@@ -10,7 +10,7 @@ namespace ActiveActive.Silo.Export;
 /// </summary>
 internal sealed partial class PauseCopy(
     ISiloContext engine, IArbiter arbiter, IServiceProvider services, TimeProvider time, ILogger<PauseCopy> logger)
-    : BackgroundService, ILifecycleParticipant<ISiloLifecycle>
+    : BackgroundLoop, ILifecycleParticipant<ISiloLifecycle>
 {
     private const string Name = "pause";
 
@@ -50,7 +50,7 @@ internal sealed partial class PauseCopy(
         return record == copied || await TryAsync(() => Store.WriteStateAsync(Name, Owner, copy).WaitAsync(cancellationToken));
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         await foreach (var _ in _due.Reader.ReadAllAsync(stoppingToken))
             await new Polling(time, RetryEvery).UntilAsync(() => TryRefreshAsync(stoppingToken), stoppingToken);

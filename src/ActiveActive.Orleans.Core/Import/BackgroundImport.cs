@@ -9,7 +9,7 @@ namespace ActiveActive.Silo.Import;
 internal sealed partial class BackgroundImport(
     OwnImport own, PeerImports peers, ImportSources sources, SiteProviders providers, DatabaseMarks marks, StoredKeys stored,
     RowImports rows, SharedGrains grains, SiloSettings settings, IServiceProvider services, TimeProvider time,
-    ILogger<BackgroundImport> logger) : BackgroundService
+    ILogger<BackgroundImport> logger) : BackgroundLoop
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
@@ -30,7 +30,7 @@ internal sealed partial class BackgroundImport(
         .Union(providers.AreShared && grains.Options.Import != SharingImport.None ? providers.OfFactories : []);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         // A single site has nobody to lose, and may be a developer's, in memory.
         own.HasLooked = !settings.HasOtherSites || sources.All.Count == 0;

@@ -20,8 +20,8 @@ internal sealed class PeerImports(IServiceProvider services, ImportSources sourc
         Of(site)?.Marks.TryGetValue(provider, out var id) == true && _found.GetValueOrDefault((provider, id)) == true;
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(base.ExecuteAsync(stoppingToken), new Periodic(Period, Time).RunAsync(_ => LookAgainAsync(), stoppingToken));
+    protected override Task RunAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(base.RunAsync(stoppingToken), new Periodic(Period, Time).RunAsync(_ => LookAgainAsync(), stoppingToken));
 
     /// <inheritdoc/>
     protected override async ValueTask<SiteImport?> ReadAsync(ReadOnlyMemory<byte> bytes, bool isKept)

@@ -24,8 +24,8 @@ internal sealed partial class PeerInventories(
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        providers.AreShared ? base.ExecuteAsync(stoppingToken) : Task.WhenAll(settings.Peers.Select(ForgetAsync));
+    protected override Task RunAsync(CancellationToken stoppingToken) =>
+        providers.AreShared ? base.RunAsync(stoppingToken) : Task.WhenAll(settings.Peers.Select(ForgetAsync));
 
     /// <inheritdoc/>
     protected override ValueTask<SiteInventory?> ReadAsync(ReadOnlyMemory<byte> bytes, bool isKept)

@@ -11,7 +11,7 @@ namespace ActiveActive.Silo.Import;
 /// <param name="handler">Its name on the site link. The request is empty.</param>
 /// <param name="note">Its name in the store.</param>
 /// <param name="services">The silo's.</param>
-internal abstract class PeerReports<TReport>(string handler, string note, IServiceProvider services) : BackgroundService
+internal abstract class PeerReports<TReport>(string handler, string note, IServiceProvider services) : BackgroundLoop
     where TReport : class
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -59,7 +59,7 @@ internal abstract class PeerReports<TReport>(string handler, string note, IServi
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+    protected override Task RunAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(Peers.Select(site => FollowAsync(site, stoppingToken)));
 
     protected string KeyOf(SiteId site) => $"{services.GetRequiredService<SiloSettings>().Silo.ServiceId}/import/{note}/{site}";

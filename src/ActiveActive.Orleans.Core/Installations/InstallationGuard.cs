@@ -9,7 +9,7 @@ namespace ActiveActive.Silo;
 /// <remarks>What does not answer at the start is compared when it is admitted, through the <see cref="StoreClaim"/>.</remarks>
 internal sealed partial class InstallationGuard(
     SiloSettings settings, SiteConnections connections, IServiceProvider services, TimeProvider time, ILogger<InstallationGuard> logger)
-    : BackgroundService, ILifecycleParticipant<ISiloLifecycle>
+    : BackgroundLoop, ILifecycleParticipant<ISiloLifecycle>
 {
     private const int FirstLooks = 120;
 
@@ -51,7 +51,7 @@ internal sealed partial class InstallationGuard(
         });
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         await _started.Task.WaitAsync(stoppingToken);
         // A new installation's first events wait for its id.

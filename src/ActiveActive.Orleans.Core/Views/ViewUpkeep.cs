@@ -8,7 +8,7 @@ namespace ActiveActive.Silo.Views;
 /// <summary>Runs the rounds of every view while the silo runs, and tells of those that fall behind.</summary>
 internal sealed partial class ViewUpkeep(
     IServiceProvider services, IMeterFactory meters, TimeProvider time, ILogger<ViewUpkeep> logger, IViewStore? store = null)
-    : BackgroundService, IConcernSource
+    : BackgroundLoop, IConcernSource
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -41,7 +41,7 @@ internal sealed partial class ViewUpkeep(
         return base.StartAsync(cancellationToken);
     }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task RunAsync(CancellationToken stoppingToken)
     {
         if (store is not { IsKeptOnDemand: false }) return Task.CompletedTask;
         var views = services.GetRequiredService<StateViews>();

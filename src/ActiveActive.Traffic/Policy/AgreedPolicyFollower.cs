@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -7,14 +6,14 @@ namespace ActiveActive.Traffic;
 /// <summary>Follows the policy the sites agree on (<see cref="MultiClusterClientOptions.FollowPolicy"/>).</summary>
 internal sealed partial class AgreedPolicyFollower(
     AgreedPolicy agreed, TrafficState state, IOptions<MultiClusterClientOptions> options, TimeProvider time,
-    ILogger<AgreedPolicyFollower> logger) : BackgroundService
+    ILogger<AgreedPolicyFollower> logger) : BackgroundLoop
 {
     private const int LooksBeforeWarning = 20;
     private static readonly TimeSpan FirstPeriod = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(700);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         if (!options.Value.FollowPolicy) return;
         // A program that has just started knows no policy yet.

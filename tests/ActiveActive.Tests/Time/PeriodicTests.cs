@@ -45,6 +45,20 @@ public sealed class PeriodicTests : IDisposable
     }
 
     [Fact]
+    public async Task Run_WorkFailsWhileItIsStopped_EndsNormallyAndReportsNothing()
+    {
+        var work = new TaskCompletionSource();
+        var errors = new List<Exception>();
+        var running = new Periodic(Interval, _clock) { RunsAtOnce = true, OnError = errors.Add }.RunAsync(_ => work.Task, _stop.Token);
+
+        await _stop.CancelAsync();
+        work.SetException(new IOException());
+        await running;
+
+        Assert.Empty(errors);
+    }
+
+    [Fact]
     public async Task Run_WorkFailsWithoutAHandler_EndsWithThatFailure()
     {
         var running = new Periodic(Interval, _clock).RunAsync(() => throw new InvalidOperationException(), _stop.Token);

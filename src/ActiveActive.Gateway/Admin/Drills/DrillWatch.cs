@@ -8,7 +8,7 @@ namespace ActiveActive.Gateway.Admin.Drills;
 /// <remarks>It logs under the desk's category, so that one filter shows everything about drills.</remarks>
 internal sealed partial class DrillWatch(
     DrillDesk desk, DrillBoard board, DrillLibrary library, DrillHands hands, DrillCleanup cleanup, GatewaySettings settings,
-    PolicyExchange exchange, TimeProvider time, ILogger<DrillDesk> logger) : BackgroundService
+    PolicyExchange exchange, TimeProvider time, ILogger<DrillDesk> logger) : BackgroundLoop
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
@@ -26,7 +26,7 @@ internal sealed partial class DrillWatch(
     private (string? Id, long Beat, long At) _seen;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Period, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))

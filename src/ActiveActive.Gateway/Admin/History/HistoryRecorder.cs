@@ -13,7 +13,7 @@ namespace ActiveActive.Gateway.Admin.History;
 /// <summary>Takes a sample every ten seconds and keeps a day of them for the console's charts. No decision depends on them.</summary>
 internal sealed partial class HistoryRecorder(
     KnownSites sites, TrafficReader traffic, TrafficWatch watch, ReplicationSites replication, DrillBoard drills, GatewayFiles files,
-    TimeProvider time, ILogger<HistoryRecorder> logger, ControlClient? control = null) : BackgroundService
+    TimeProvider time, ILogger<HistoryRecorder> logger, ControlClient? control = null) : BackgroundLoop
 {
     /// <summary>Slower sources are left out of a sample: samples matter most during an outage.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
@@ -50,7 +50,7 @@ internal sealed partial class HistoryRecorder(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stoppingToken)
     {
         UseFile(() => _file.Read().ForEach(Keep));
         // Sample in the middle of a chart step, so that a late sample still falls in its step.

@@ -11,7 +11,7 @@ namespace ActiveActive.Gateway.Admin.Traffic;
 /// </summary>
 /// <remarks>The traffic policy is a single value with totally ordered versions, so any gateway that has seen the newest has converged,
 /// regardless of order or duplicates. An unreachable gateway blocks nobody.</remarks>
-internal sealed partial class PolicyExchange : BackgroundService
+internal sealed partial class PolicyExchange : BackgroundLoop
 {
     /// <summary>Time between two exchanges with one gateway.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
@@ -59,12 +59,12 @@ internal sealed partial class PolicyExchange : BackgroundService
     }
 
     /// <inheritdoc/>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(_settings.Peers.Select(peer => RunAsync(peer.Key, UrlOf(peer.Value), stoppingToken)));
+    protected override Task RunAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(_settings.Peers.Select(peer => ExchangeWithAsync(peer.Key, UrlOf(peer.Value), stoppingToken)));
 
     private static Uri UrlOf(Uri peer) => new(peer, "admin/traffic/exchange");
 
-    private async Task RunAsync(string name, Uri url, CancellationToken stop)
+    private async Task ExchangeWithAsync(string name, Uri url, CancellationToken stop)
     {
         var wake = new WakeUp();
         _policies.Changed += wake.Ring;
