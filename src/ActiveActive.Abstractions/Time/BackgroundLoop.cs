@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ActiveActive;
 
-/// <summary>A background service with a loop of its own. Like <see cref="Periodic"/>, it ends without an error once it is stopped.</summary>
+/// <summary>A background service with its own loop. Like <see cref="Periodic"/>, it ends without an error when stopped.</summary>
 internal abstract class BackgroundLoop : BackgroundService
 {
     /// <summary>The loop. A failure before the stop ends the host.</summary>
@@ -17,7 +17,7 @@ internal abstract class BackgroundLoop : BackgroundService
         }
         catch (Exception) when (stoppingToken.IsCancellationRequested)
         {
-            // Work that the stop interrupts can fail in any way. The host would rethrow that, and the program would exit as if it had crashed.
+            // Work that the stop interrupts can fail in any way. The host would rethrow that, as if the program had crashed.
         }
     }
 }
