@@ -51,6 +51,22 @@ public sealed class DisasterScenarios
         Assert.Equal($"{nameof(GuardedFile)} refuses in site c", refusal.Message);
     }
 
+    [Theory]
+    [InlineData("memory streams")]
+    [InlineData("a broadcast channel")]
+    public async Task FarRead_InASiloWithFiltersForEvents_IsAnsweredFromTheCopy(string events)
+    {
+        await using var sites = await StartFarAsync(configure: silo => _ = events == "memory streams"
+            ? silo.AddMemoryGrainStorage("PubSubStore").AddMemoryStreams("news")
+            : silo.AddBroadcastChannel("news"));
+        await sites["a"].Purse("ann").AddAsync(5);
+        await sites.FollowedAsync();
+
+        RequestContext.Set(FarReadsAttribute.Bound, TimeSpan.FromHours(1));
+
+        Assert.Equal((5, "c"), await sites["c"].Purse("ann").ReadAsync());
+    }
+
     [Fact]
     public async Task City_FarSiteIsCutOff_ImportsWithoutIt()
     {

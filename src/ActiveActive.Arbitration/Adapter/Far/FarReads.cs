@@ -49,7 +49,8 @@ internal sealed class FarReads(FarSiteRuntime far, IStrongStateCodec codec, ISer
         request.SetTarget(new Target(grain));
         var source = CallSource.Take(call);
         HiddenContext.Hide();
-        await new IncomingCall(call, source, grain, IncomingCall.FiltersOf(grain, Filters), Responses).Invoke();
+        var filters = IncomingCall.FiltersOf(grain, IOccasionalFilter.Among(Filters, call));
+        await new IncomingCall(call, source, grain, filters, Responses).Invoke();
         return true;
 
         object? Service(ParameterInfo parameter) => parameter.GetCustomAttribute<FromKeyedServicesAttribute>() is { } keyed
