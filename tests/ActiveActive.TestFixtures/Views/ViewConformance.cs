@@ -142,6 +142,9 @@ public abstract class ViewConformance
             p => p.Serial == long.MaxValue - few, p => p.Serial < long.MaxValue, p => p.Day == (DayOfWeek)few,
             p => p.Sent == time, p => p.Sent > time, p => p.Delay <= TimeSpan.FromDays(5 * few),
             p => p.Gift == null || p.Gift.Sku == text, p => (none == null || p.Seed == none.Count) && p.Seed < 9,
+            p => (p.Seed > 4 || none == null || p.Seed == none.Count) && p.Seed < 9,
+            p => (p.Seed > 4 && none != null && p.Seed == none.Count) || p.Seed < 9,
+            p => (!(p.Seed > 4 || none == null) && p.Seed == none.Count) || p.Seed < 9,
             p => p.Tags.Contains(text), p => p.Tags.Any(tag => tag != text), p => p.Fees.ContainsKey(text) && p.Fees[text] > 0,
             p => p.Lines.Any(line => line.Sku == text && line.Count == few), p => p.Lines.All(line => line.Count > few || line.Sku == text),
         ];

@@ -61,15 +61,22 @@ internal sealed class ConditionReader(ViewJson json)
             var both => both == (TypeCode.Single, TypeCode.Double),
         };
 
+    // And, Or and Negate keep a constant result constant, so that a guard decides wherever it stands in a chain.
+    private static ViewFilter And(ViewFilter left, ViewFilter right) => right is Always(false) ? right : new Both(left, right);
+
+    private static ViewFilter Or(ViewFilter left, ViewFilter right) => right is Always(true) ? right : new Either(left, right);
+
+    private static ViewFilter Negate(ViewFilter filter) => filter is Always(var holds) ? new Always(!holds) : new Not(filter);
+
     private ViewFilter Read(Expression part, ParameterExpression state) => part switch
     {
         _ when IsValue(part) => new Always((bool)ValueOf(part)!),
         // As in C#, the right side is not evaluated if the left one decides.
         BinaryExpression { NodeType: ExpressionType.AndAlso } both =>
-            Read(both.Left, state) is var left && left is Always(false) ? left : new Both(left, Read(both.Right, state)),
+            Read(both.Left, state) is var left && left is Always(false) ? left : And(left, Read(both.Right, state)),
         BinaryExpression { NodeType: ExpressionType.OrElse } either =>
-            Read(either.Left, state) is var left && left is Always(true) ? left : new Either(left, Read(either.Right, state)),
-        UnaryExpression { NodeType: ExpressionType.Not, Method: null } not => new Not(Read(not.Operand, state)),
+            Read(either.Left, state) is var left && left is Always(true) ? left : Or(left, Read(either.Right, state)),
+        UnaryExpression { NodeType: ExpressionType.Not, Method: null } not => Negate(Read(not.Operand, state)),
         BinaryExpression { Method: { } own } when !IsOfFramework(own) && !own.IsDefined(typeof(CompilerGeneratedAttribute)) =>
             throw Refusal(part, "it cannot run your operators"),
         BinaryExpression pair when IsValue(pair.Right) => Compare(pair, Locate(pair.Left, state), pair.NodeType, ValueOf(pair.Right)),
