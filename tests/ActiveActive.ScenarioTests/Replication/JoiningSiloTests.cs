@@ -39,19 +39,23 @@ public sealed class JoiningSiloTests
                 ? throw new TimeoutException("the mark is lost") : call.Invoke()));
         await WriteAsync(sites.A, "second");
         await sites.UntilIdenticalAsync();
+        // An event that is counted after the clocks have jumped would get the jump as its lag.
+        await CountedAsync(2 * Grains);
         var pause = TimeSpan.FromHours(1);
         foreach (var site in new[] { sites.A, sites.B }) site.Clock.Skew = pause;
 
         await WriteAsync(sites.A, "later");
         await sites.UntilIdenticalAsync();
 
-        // A report leaves out a silo that takes a second to answer, and an event is counted only after it is stored.
-        var arrived = await Until.AnswerAsync(
-            "both silos to report all their events",
-            async () => Assert.Single((await sites.B.Operations.GetReportAsync()).Received).Types.SingleOrDefault(),
-            events => events?.Applied >= 3 * Grains);
+        var arrived = await CountedAsync(3 * Grains);
         Assert.NotNull(arrived);
         Assert.InRange(arrived.LagP99, 0, pause.TotalMilliseconds - 1);
+
+        // A report leaves out a silo that takes a second to answer, and an event is counted only after it is stored.
+        Task<ReceivedOfType?> CountedAsync(int least) => Until.AnswerAsync(
+            "both silos to report all their events",
+            async () => Assert.Single((await sites.B.Operations.GetReportAsync()).Received).Types.SingleOrDefault(),
+            events => events?.Applied >= least);
     }
 
     /// <summary>The other site confirms the highest number that it has seen, so a lower one would count as applied at once.</summary>
