@@ -17,7 +17,7 @@ calls.MapPost("/notes/{name}/{id}", async (string name, string id, int letters, 
     }
     catch (ActiveActiveException error)
     {
-        return Results.Text(error.Message, statusCode: error is StrongStateTooLargeException ? 413 : 503);
+        return Results.Text(error.Message, statusCode: 503);
     }
 });
 await silo.RunAsync(CancellationToken.None);

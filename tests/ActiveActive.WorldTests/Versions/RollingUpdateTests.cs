@@ -12,19 +12,12 @@ using Shop.Contracts;
 
 namespace ActiveActive.WorldTests.Versions;
 
-/// <summary>A team updates a world from a released version to this one, and goes back, while callers of both sites work.</summary>
+/// <summary>A team updates a world from the last release to this one, and goes back, while callers of both sites work.</summary>
 [Collection(AloneTests.Name)]
 public sealed class RollingUpdateTests : IDisposable
 {
     /// <summary>Calls that each site's callers make while it has silos of both versions.</summary>
     private const int Enough = 50;
-
-    /// <summary>On their defaults, releases up to 0.2.0 take a busy machine for a failure.</summary>
-    private static readonly string[] Patience =
-    [
-        "--silo-setting", "Membership:ProbeTimeout=00:00:03", "--silo-setting", "Store:CommandTimeout=00:00:10",
-        "--silo-setting", "Silo:ResponseTimeout=00:00:30", "--gateway-setting", "Gateway:CallTimeout=00:00:20", .. WorldFixture.Patience,
-    ];
 
     private readonly string _folder = TestFolder.CreateForWorld();
     private ChosenPrograms _programs;
@@ -38,21 +31,16 @@ public sealed class RollingUpdateTests : IDisposable
     }
 
     /// <summary>G3, S2: no call fails, and what silos of either version have acknowledged is there in the end, in both sites.</summary>
-    [Theory]
-    [InlineData("9e86158", 1, "redis")]
-    [InlineData("d78e04c", 1, "redis")]
-    [InlineData("ef45450", 2, "a=postgres,b=redis")]
-    [InlineData("6f6b934", 2, "a=postgres,b=redis")]
-    public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing(string release, int format, string stores)
+    [Fact]
+    public async Task World_IsUpdatedAndTakenBackUnderLoad_FailsNoCallAndLosesNothing()
     {
         if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
-        await _programs.PrepareAsync(release);
-        _programs.SetForToday("Strong:Format", $"{format}");
+        await _programs.PrepareAsync();
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Services, "--silos", "2", "--store", stores, .. _programs.Options,
-                "--gateway-setting", "Gateway:BusyLimit=1", .. Patience]);
+            ["--profile", WorldOptions.Services, "--silos", "2", "--store", "a=postgres,b=redis", .. _programs.Options,
+                "--gateway-setting", "Gateway:BusyLimit=1", .. WorldFixture.Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         using var enough = new CancellationTokenSource();
         await using var a = Shoppers(access, "a", "b");
@@ -76,149 +64,34 @@ public sealed class RollingUpdateTests : IDisposable
         Assert.True(verified == 0, told.ToString());
     }
 
-    /// <summary>G3: a state class counts every vote through the update, and no old silo is given format 2.</summary>
+    /// <summary>G3, S2, S5: an application's state classes count every write through the update, and keep their results.</summary>
     [Fact]
-    public async Task StateClass_IsUpdatedUnderWrites_LosesNothingAndChangesItsFormatLast()
+    public async Task Application_IsUpdatedAndTakenBackUnderWrites_LosesNothing()
     {
         _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
-        await _programs.PrepareAsync("d78e04c");
+        await _programs.PrepareAsync();
         _programs.Choose(Version.Released);
         await using var launcher = LauncherProcess.Start(
             Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Embedded, "--silos", "2", .. _programs.Options, .. Patience]);
+            ["--profile", WorldOptions.Embedded, "--silos", "2", .. _programs.Options, .. WorldFixture.Patience]);
         using var access = await WorldAccess.OpenAsync(launcher);
         await using var voters = new Voters(access);
-        int Changed() => access.World.Silos.Count(silo => File.ReadAllText(Path.Combine(launcher.Data, "logs", $"{silo.Name}.log"))
-            .Contains("written in format 2 from now on", StringComparison.Ordinal));
-
-        _programs.Choose(Version.Today);
-        foreach (var silo in access.World.Silos)
-        {
-            await voters.GoOnAsync();
-            Assert.Equal(0, Changed());
-            await ReplaceAsync(access, silo.Name, Version.Today);
-        }
-
-        // The last to start may find it decided.
-        await Until.TrueAsync("the silos to change the format", () => Changed() >= access.World.Silos.Count - 1);
-        await voters.GoOnAsync();
-        await voters.VerifyAsync();
-    }
-
-    /// <summary>S2, S5: strong state turns to format 2 with the last silo, keeps its results, and shuts older silos out.</summary>
-    [Fact]
-    public async Task StrongState_IsUpdatedUnderWrites_FailsNoCallAndShutsOldSilosOut()
-    {
-        const int Large = 1_000_000;
-        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
-        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
-        await _programs.PrepareAsync("d78e04c");
-        _programs.Choose(Version.Released);
-        await using var launcher = LauncherProcess.Start(
-            Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options,
-                "--gateway-setting", "Gateway:BusyLimit=1", .. Patience]);
-        using var access = await WorldAccess.OpenAsync(launcher);
-        using var enough = new CancellationTokenSource();
-        await using var a = Shoppers(access, "a", "b");
-        await using var b = Shoppers(access, "b", "a");
-        await Task.WhenAll(a.PrepareAsync(enough.Token), b.PrepareAsync(enough.Token));
-        var shopping = Task.WhenAll(a.RunAsync(enough.Token), b.RunAsync(enough.Token));
         var writers = new Writers(access);
 
-        try
+        foreach (var version in (Version[])[Version.Today, Version.Released])
         {
-            _programs.Choose(Version.Today);
+            _programs.Choose(version);
             foreach (var (index, silo) in access.World.Silos.Index())
             {
-                await AnsweredAsync([a, b]);
-                await writers.WriteAsync($"before-{silo.Name}", 10 + index);
-                await writers.RequireTooLargeAsync(Large);
-                await ReplaceAsync(access, silo.Name, Version.Today);
+                await voters.GoOnAsync();
+                await writers.WriteAsync($"{version}-{silo.Name}", 10 + index);
+                await ReplaceAsync(access, silo.Name, version);
             }
-
-            await writers.WriteAsync("large", Large);
-            await writers.WriteAsync("patched", Large + 1);
-            await AnsweredAsync([a, b]);
-        }
-        finally
-        {
-            await enough.CancelAsync();
         }
 
-        foreach (var summary in await shopping) Judge(summary);
+        await voters.GoOnAsync();
+        await voters.VerifyAsync();
         await writers.RepeatAllAsync();
-        await StartUnfitSiloAsync(launcher, access, writers, Version.Released, "lacks its incarnation or its run");
-    }
-
-    /// <summary>S32: a silo that would look for states in other groups serves none, whichever version came first.</summary>
-    [Theory]
-    [InlineData(true, "the record of a group lacks a part")]
-    [InlineData(false, "Strong:Affinity is 'key', but this installation's grains are grouped by 'none'")]
-    public async Task AffinityRule_MeetsAReleaseThatHasNone_ShutsTheNewcomerOut(bool beginsWithRule, string refusal)
-    {
-        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
-        var (first, newcomer) = beginsWithRule ? (Version.Today, Version.Released) : (Version.Released, Version.Today);
-        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
-        await _programs.PrepareAsync("ef45450");
-        _programs.SetForToday("Strong:Affinity", "key");
-        _programs.Choose(first);
-        await using var launcher = LauncherProcess.Start(
-            Path.Combine(_folder, "world"),
-            ["--profile", WorldOptions.Services, "--silos", "2", .. _programs.Options, .. Patience]);
-        using var access = await WorldAccess.OpenAsync(launcher);
-        var writers = new Writers(access);
-        await writers.WriteAsync("before", 10);
-        _programs.SetForReleasedAsIn((await FindAsync(access, "a-1")).Pid!.Value);
-
-        await StartUnfitSiloAsync(launcher, access, writers, newcomer, refusal);
-    }
-
-    /// <summary>S6: 0.2.0 would not wait for the lease of a heartbeat, so it must not serve a log that has one.</summary>
-    [Fact]
-    public async Task Heartbeat_MeetsAReleaseThatKnowsNone_IsLeftToThisOne()
-    {
-        if (WorldFixture.MissingServices() is { } missing) Assert.Skip(missing);
-        _programs = new ChosenPrograms(Path.Combine(_folder, "programs"), "Ballots");
-        await _programs.PrepareAsync("6f6b934");
-        _programs.Choose(Version.Today);
-        await using var launcher = LauncherProcess.Start(
-            Path.Combine(_folder, "world"), ["--profile", WorldOptions.Services, "--silos", "1", .. _programs.Options, .. Patience]);
-        using var access = await WorldAccess.OpenAsync(launcher);
-        var writers = new Writers(access);
-        await writers.WriteAsync("before", 10);
-        foreach (var member in access.World.Arbiters.Take(2)) await access.BreakAsync(FaultKinds.Pause, member.Name);
-        await Until.HoldsAsync("every session's lease to lapse", () => SessionLeases.FindUnlessAsync(access, hasLapsed: true));
-        await writers.WriteAsync("in-failsafe", 11);
-
-        await RestartAllAsync(access, Version.Released);
-
-        await Until.TrueAsync("a silo of 0.2.0 to refuse a log", () => access.World.Silos.Any(silo =>
-            File.ReadAllText(Path.Combine(launcher.Data, "logs", $"{silo.Name}.log"))
-                .Contains("cannot be served by this version", StringComparison.Ordinal)));
-        await RestartAllAsync(access, Version.Today);
-        await writers.RepeatAllAsync();
-        await writers.WriteAsync("after", 12);
-    }
-
-    /// <summary>Kills every silo, and then ends all faults.</summary>
-    private async Task RestartAllAsync(WorldAccess access, Version version)
-    {
-        foreach (var silo in access.World.Silos) await access.BreakAsync(FaultKinds.Kill, silo.Name);
-        _programs.Choose(version);
-        await access.HealAsync();
-    }
-
-    /// <summary>A deploy that does not fit the data stops at its first silo, and the others serve everything.</summary>
-    private async Task StartUnfitSiloAsync(LauncherProcess launcher, WorldAccess access, Writers writers, Version version, string refusal)
-    {
-        var log = Path.Combine(launcher.Data, "logs", "a-1.log");
-        _programs.Choose(version);
-        await StopAsync(access, "a-1");
-        await Until.TrueAsync($"a-1 to say: {refusal}", () => File.ReadAllText(log).Contains(refusal, StringComparison.Ordinal));
-        await writers.RepeatAllAsync();
-        await writers.WriteAsync("after-unfit", 21);
-        Assert.NotEqual(WorldStatus.Up, (await FindAsync(access, "a-1")).Status);
     }
 
     /// <summary>Silo after silo, then the gateway; one site after the other.</summary>

@@ -25,15 +25,6 @@ internal sealed class Writers(WorldAccess access)
         for (var write = 0; write < _written.Count; write++) await RepeatAsync(write);
     }
 
-    /// <summary>Requires that no note takes a text of this length, and that the refusal names the setting.</summary>
-    public Task RequireTooLargeAsync(int letters) => Task.WhenAll(Enumerable.Range(0, Notes).Select(async note =>
-    {
-        var (status, text) = await Until.AnswerAsync(
-            $"note {note} to be served", () => SendAsync(note, $"too-large-{_written.Count}", letters), answer => answer.Status != 0);
-        Assert.Contains("Strong:MaxStateBytes", text, StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, status);
-    }));
-
     private Task RepeatAsync(int write) => Task.WhenAll(Enumerable.Range(0, Notes).Select(async note =>
     {
         var (id, letters) = _written[write];
@@ -53,7 +44,7 @@ internal sealed class Writers(WorldAccess access)
                 using var answer = await access.SendAsync(
                     HttpMethod.Post, $"{silo.OperationsUrl!.TrimEnd('/')}/notes/note-{note}/{id}?letters={letters}");
                 var text = await answer.Content.ReadAsStringAsync();
-                if (answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.RequestEntityTooLarge) return (answer.StatusCode, text);
+                if (answer.StatusCode == HttpStatusCode.OK) return (answer.StatusCode, text);
                 said.Add($"{silo.Name}: {answer.StatusCode} {text}");
             }
             catch (Exception error) when (error is HttpRequestException or SocketException or TaskCanceledException)
