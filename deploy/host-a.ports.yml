@@ -146,7 +146,7 @@ services:
       - "etcd-w:${HOST_W}"
   # The other gateway serves its callers elsewhere.
   client:
-    extends: {file: "${SECURITY:-plain}.yml", service: client-of-host-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: client-of-host-a}
     extra_hosts:
       - "sql-b:${HOST_B}"
       - "store-b:${HOST_B}"

@@ -124,7 +124,7 @@ services:
       - "gateway-a:${HOST_A}"
       - "etcd-w:${HOST_W}"
   operator:
-    extends: {file: "${SECURITY:-plain}.yml", service: operator-of-host-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: operator-of-host-b}
     extra_hosts:
       - "sql-a:${HOST_A}"
       - "store-a:${HOST_A}"
@@ -138,7 +138,7 @@ services:
       - "etcd-w:${HOST_W}"
   # The other gateway serves its callers elsewhere.
   client:
-    extends: {file: "${SECURITY:-plain}.yml", service: client-of-host-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: client-of-host-b}
     extra_hosts:
       - "sql-a:${HOST_A}"
       - "store-a:${HOST_A}"
@@ -151,4 +151,4 @@ services:
       - "gateway-a:${HOST_A}"
       - "etcd-w:${HOST_W}"
   prometheus:
-    extends: {file: "${SECURITY:-plain}.yml", service: prometheus-of-host-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: prometheus-of-host-b}

@@ -3,7 +3,7 @@ include: [networks.yml, volumes.yml]
 
 services:
   prometheus:
-    extends: { file: "${SECURITY:-plain}.yml", service: prometheus }
+    extends: { file: "${SECURITY:-tls}.yml", service: prometheus }
     depends_on:
       secrets: { condition: service_completed_successfully }
     image: prom/prometheus:v3.4.1

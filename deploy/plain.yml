@@ -1,26 +1,30 @@
-# The services as earlier releases ran them, for an .env without SECURITY: passwords from .env, and TLS on the site link only.
-# Anyone who can reach their networks has operator access. New installations use tls.yml. Not a standalone file.
+# The services with SECURITY=plain in .env: passwords from .env, and TLS on the site link only.
+# Anyone who can reach their networks has operator access. The default is tls.yml. Not a standalone file.
 services:
   secrets:
     extends: { file: services.yml, service: secrets }
     entrypoint: ["/bin/sh", "/make-secrets", "/authority", "a=/secrets/a", "b=/secrets/b"]
     environment:
+      SECURITY: plain
       ADMIN_KEY: ${ADMIN_KEY:?set ADMIN_KEY in .env, at least 16 characters}
     volumes: ["secrets-a:/secrets/a", "secrets-b:/secrets/b"]
 
   rotate:
     extends: { file: services.yml, service: operator }
-    entrypoint: ["sh", "-c", "echo 'Without SECURITY=tls the keys come from .env: see docs/reference/compose.md.'; exit 2"]
+    entrypoint: ["sh", "-c", "echo 'With SECURITY=plain the keys come from .env: see docs/reference/compose.md.'; exit 2"]
 
   gateway:
     extends: { file: services.yml, service: gateway }
     environment:
+      Tls__AllowPlainText: "true"
       Clusters__a__Membership__ConnectionString: Host=sql-a;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
       Clusters__b__Membership__ConnectionString: Host=sql-b;Database=orleans;Username=orleans;Gss Encryption Mode=Disable;Password=${SQL_PASSWORD:?set SQL_PASSWORD in .env}
 
   # There is none on postgres: the gateways have the password of that server here.
   silo-without-tls-on-redis:
     extends: { file: services.yml, service: silo }
+    environment:
+      Tls__AllowPlainText: "true"
 
   silo-a:
     extends: { service: "silo-without-tls-on-${STORE_KIND_A:-redis}" }

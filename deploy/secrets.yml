@@ -4,11 +4,11 @@ include: [volumes.yml]
 services:
   # Generates keys and passwords and issues certificates. All other services wait for it.
   secrets:
-    extends: { file: "${SECURITY:-plain}.yml", service: secrets }
+    extends: { file: "${SECURITY:-tls}.yml", service: secrets }
 
   # Renews certificates 30 days before expiry; services reload them automatically.
   certificates:
-    extends: { file: "${SECURITY:-plain}.yml", service: secrets }
+    extends: { file: "${SECURITY:-tls}.yml", service: secrets }
     init: true
     restart: unless-stopped
     environment:
@@ -23,6 +23,6 @@ services:
 
   # Rotates keys and passwords without downtime: docker compose run --rm rotate
   rotate:
-    extends: { file: "${SECURITY:-plain}.yml", service: rotate }
+    extends: { file: "${SECURITY:-tls}.yml", service: rotate }
     profiles: [tools]
     network_mode: none

@@ -4,44 +4,44 @@
 include: [networks.yml, volumes.yml]
 services:
   sql-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: sql-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: sql-a}
     volumes: ['sql-a:/var/lib/postgresql/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-a]
   store-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: store-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: store-a}
     volumes: ['store-a:/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-a]
   hub-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: hub-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: hub-a}
     volumes: ['hub-a:/var/lib/kafka/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-a, intersite]
   hub-topic-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: hub-topic-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: hub-topic-a}
     depends_on:
       hub-a: {condition: service_healthy}
     networks: [site-a]
   hub-redis-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: hub-redis-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: hub-redis-a}
     profiles: [redis-hub]
     volumes: ['hub-redis-a:/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-a, intersite]
   etcd-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: etcd-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: etcd-a}
     environment: {ETCD_NAME: a}
     volumes: ['etcd-a:/etcd-data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-a, intersite]
   silo-a-1:
-    extends: {file: "${SECURITY:-plain}.yml", service: silo-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: silo-a}
     build: {context: "${SILO_SOURCE:-..}", target: silo}
     env_file:
       - {path: "${SETTINGS:-settings}/silo.env", required: false}
@@ -62,7 +62,7 @@ services:
       site-a: {ipv4_address: "172.30.1.11"}
       intersite: null
   silo-a-2:
-    extends: {file: "${SECURITY:-plain}.yml", service: silo-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: silo-a}
     env_file:
       - {path: "${SETTINGS:-settings}/silo.env", required: false}
       - {path: "${SETTINGS:-settings}/silo-a.env", required: false}
@@ -82,7 +82,7 @@ services:
       site-a: {ipv4_address: "172.30.1.12"}
       intersite: null
   silo-a-3:
-    extends: {file: "${SECURITY:-plain}.yml", service: silo-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: silo-a}
     env_file:
       - {path: "${SETTINGS:-settings}/silo.env", required: false}
       - {path: "${SETTINGS:-settings}/silo-a.env", required: false}
@@ -102,7 +102,7 @@ services:
       site-a: {ipv4_address: "172.30.1.13"}
       intersite: null
   gateway-a:
-    extends: {file: "${SECURITY:-plain}.yml", service: gateway-a}
+    extends: {file: "${SECURITY:-tls}.yml", service: gateway-a}
     build: {context: "..", target: gateway}
     env_file:
       - {path: "${SETTINGS:-settings}/gateway.env", required: false}
@@ -131,7 +131,7 @@ services:
     networks: [site-a]
   # Creates the ownership groups of strong state, once; does nothing if they exist.
   ownership:
-    extends: {file: "${SECURITY:-plain}.yml", service: operator}
+    extends: {file: "${SECURITY:-tls}.yml", service: operator}
     build: {context: "..", target: operator}
     restart: on-failure
     command: [create, "--wait", "120"]

@@ -4,44 +4,44 @@
 include: [networks.yml, volumes.yml]
 services:
   sql-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: sql-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: sql-b}
     volumes: ['sql-b:/var/lib/postgresql/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-b]
   store-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: store-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: store-b}
     volumes: ['store-b:/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-b]
   hub-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: hub-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: hub-b}
     volumes: ['hub-b:/var/lib/kafka/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-b, intersite]
   hub-topic-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: hub-topic-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: hub-topic-b}
     depends_on:
       hub-b: {condition: service_healthy}
     networks: [site-b]
   hub-redis-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: hub-redis-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: hub-redis-b}
     profiles: [redis-hub]
     volumes: ['hub-redis-b:/data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-b, intersite]
   etcd-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: etcd-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: etcd-b}
     environment: {ETCD_NAME: b}
     volumes: ['etcd-b:/etcd-data']
     depends_on:
       secrets: {condition: service_completed_successfully}
     networks: [site-b, intersite]
   silo-b-1:
-    extends: {file: "${SECURITY:-plain}.yml", service: silo-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: silo-b}
     build: {context: "${SILO_SOURCE:-..}", target: silo}
     env_file:
       - {path: "${SETTINGS:-settings}/silo.env", required: false}
@@ -62,7 +62,7 @@ services:
       site-b: {ipv4_address: "172.30.2.11"}
       intersite: null
   silo-b-2:
-    extends: {file: "${SECURITY:-plain}.yml", service: silo-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: silo-b}
     env_file:
       - {path: "${SETTINGS:-settings}/silo.env", required: false}
       - {path: "${SETTINGS:-settings}/silo-b.env", required: false}
@@ -82,7 +82,7 @@ services:
       site-b: {ipv4_address: "172.30.2.12"}
       intersite: null
   silo-b-3:
-    extends: {file: "${SECURITY:-plain}.yml", service: silo-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: silo-b}
     env_file:
       - {path: "${SETTINGS:-settings}/silo.env", required: false}
       - {path: "${SETTINGS:-settings}/silo-b.env", required: false}
@@ -102,7 +102,7 @@ services:
       site-b: {ipv4_address: "172.30.2.13"}
       intersite: null
   gateway-b:
-    extends: {file: "${SECURITY:-plain}.yml", service: gateway-b}
+    extends: {file: "${SECURITY:-tls}.yml", service: gateway-b}
     build: {context: "..", target: gateway}
     env_file:
       - {path: "${SETTINGS:-settings}/gateway.env", required: false}

@@ -1,4 +1,4 @@
-# The services with TLS everywhere and per-service credentials (SECURITY=tls in .env; docs/reference/security.md). Not a standalone file.
+# The services with TLS everywhere and per-service credentials (the default; docs/reference/security.md). Not a standalone file.
 #
 # Each mounts only its own folder of the make-secrets output: the volume secrets-a-silo on one machine, or $SECRETS_A/silo if that is set.
 

@@ -4,7 +4,7 @@
 include: [networks.yml, volumes.yml]
 services:
   operator:
-    extends: {file: "${SECURITY:-plain}.yml", service: operator}
+    extends: {file: "${SECURITY:-tls}.yml", service: operator}
     build: {context: "..", target: operator}
     profiles: [tools]
     # Backups are owned by root and readable only by root.
@@ -13,6 +13,6 @@ services:
     volumes: ["${BACKUPS:-../backups}:/backups"]
     networks: [site-a, site-b, intersite]
   client:
-    extends: {file: "${SECURITY:-plain}.yml", service: client}
+    extends: {file: "${SECURITY:-tls}.yml", service: client}
     profiles: [tools]
     networks: [site-a, site-b]

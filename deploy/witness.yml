@@ -4,7 +4,7 @@
 include: [networks.yml, volumes.yml]
 services:
   etcd-w:
-    extends: {file: "${SECURITY:-plain}.yml", service: etcd-w}
+    extends: {file: "${SECURITY:-tls}.yml", service: etcd-w}
     environment: {ETCD_NAME: w}
     volumes: ['etcd-w:/etcd-data']
     depends_on:

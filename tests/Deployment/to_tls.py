@@ -18,7 +18,7 @@ from images import PROJECT
 from run import Deployment, alone, say, step, until
 
 SITES = ("a", "b")
-EARLIER = {"SECURITY": "", "ADMIN_KEY": "a-key-for-this-test-alone", "SQL_PASSWORD": "sql-secret", "STORE_PASSWORD": "store-secret"}
+EARLIER = {"SECURITY": "plain", "ADMIN_KEY": "a-key-for-this-test-alone", "SQL_PASSWORD": "sql-secret", "STORE_PASSWORD": "store-secret"}
 SILOS = {site: [f"silo-{site}-{number}" for number in (1, 2, 3)] for site in SITES}
 TLS = {"Tls__CertificateFile": "/tls/service.pem", "Tls__AuthorityFile": "/tls/services.pem", "Tls__AllowPlainText": "true"}
 

@@ -77,10 +77,10 @@ secrets:
   # Additional secrets to mount in /secrets of all pods, gateways included. For one kind of pod, use silo.secrets or gateway.secrets.
   more: []
 
-# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/reference/security.md). Off by default only so that
-# older releases can be upgraded: enable it for new ones. `secrets.name` then holds the `silo` folder that SECURITY=tls deploy/make-secrets writes.
+# Mutual TLS on Orleans' ports, https on every listener, and keys for staff and for the operators' roles (docs/reference/security.md).
+# `secrets.name` holds the `silo` folder that deploy/make-secrets writes. With `false`, all but the site link is plain text. It cannot be changed in place.
 tls:
-  enabled: false
+  enabled: true
   # Secret holding the `gateway` folder. Gateways get all of its files, in /secrets.
   gatewaySecret: activeactive-gateway
   # Settings allowed to use plain text, e.g. "Arbiter:Endpoints,Replication:Hubs". Pods refuse to start with any other plain-text address.

@@ -15,7 +15,7 @@ internal static class ShopLayout
           WRITE_SHOP_FILES=1 dotnet test -c Release --project tests/ActiveActive.Tests -- --filter-class '*.ShopFilesTests'
         """;
 
-    private const string Secured = "${SECURITY:-plain}.yml";
+    private const string Secured = "${SECURITY:-tls}.yml";
     private const string Unsecured = "services.yml";
 
     /// <summary>With every hub: a profile in <c>.env</c> chooses one.</summary>

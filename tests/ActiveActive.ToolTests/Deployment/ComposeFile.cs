@@ -17,7 +17,7 @@ internal sealed partial record ComposeFile(
 
     /// <summary>The values that differ in an earlier release's <c>.env</c>.</summary>
     public static readonly (string, string)[] OfEarlierReleases =
-        [("SECURITY", ""), ("ADMIN_KEY", "a-key-of-their-own"), ("SQL_PASSWORD", "sql"), ("STORE_PASSWORD", "store"),
+        [("SECURITY", "plain"), ("ADMIN_KEY", "a-key-of-their-own"), ("SQL_PASSWORD", "sql"), ("STORE_PASSWORD", "store"),
             ("ADMIN_ADDRESS", "")];
 
     private static readonly ConcurrentDictionary<string, ComposeFile> Known = new();

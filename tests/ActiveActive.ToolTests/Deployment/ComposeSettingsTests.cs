@@ -52,6 +52,17 @@ public sealed partial class ComposeSettingsTests
             silo.Environment["Silo__Site"] == "b" ? "6s" : "5s", silo.Environment["Strong__SiteGrace"]));
     }
 
+    /// <summary>X1.</summary>
+    [Theory]
+    [InlineData("", "Tls__CertificateFile")]
+    [InlineData("plain", "Tls__AllowPlainText")]
+    public async Task Security_IsTlsUnlessPlainTextIsChosen(string security, string setting)
+    {
+        var compose = await ComposeFile.ReadAsync(ComposeFile.OneMachine, [.. ComposeFile.OfEarlierReleases, ("SECURITY", security)]);
+
+        Assert.All(compose.Silos.Concat(compose.Gateways), service => Assert.NotEmpty(service.Environment[setting]));
+    }
+
     /// <summary>Kafka leaves durability to replicas, and these brokers have none.</summary>
     [Fact]
     public async Task Hubs_FlushBeforeTheyAcknowledge_AndCannotFillTheDisk()

@@ -39,6 +39,19 @@ public sealed class DeploymentSecretsTests
         Assert.All(before, file => Assert.Equal(file.Value, File.ReadAllText(file.Key)));
     }
 
+    /// <summary>X1. Another layout would leave the certificates that are in use to expire.</summary>
+    [Fact]
+    public async Task MakeSecrets_WithoutAChoiceOnAPlainFolder_IsRefusedByName()
+    {
+        await MakeAsync();
+
+        var (code, _, error) = await Tool.RunAsync(new ProcessStartInfo(
+            "/bin/sh", [Path.Combine(Repository.Root, "deploy", "make-secrets"), $"{_folder}/authority", $"a={_folder}/a"]));
+
+        Assert.Equal(2, code);
+        Assert.Contains("SECURITY=plain", error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task MakeSecrets_WithANewNameOfTheGateways_IssuesTheirCertificatesAlone()
     {
@@ -95,7 +108,7 @@ public sealed class DeploymentSecretsTests
             [Path.Combine(Repository.Root, "deploy", "make-secrets"), Path.Combine(_folder, "authority"),
                 $"a={_folder}/a", $"b={_folder}/b"])
         {
-            Environment = { ["ADMIN_KEY"] = AdminKey },
+            Environment = { ["ADMIN_KEY"] = AdminKey, ["SECURITY"] = "plain" },
         });
         Assert.True(code == 0, $"make-secrets ended with {code}: {error}");
     }

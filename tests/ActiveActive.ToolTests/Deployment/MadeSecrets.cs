@@ -3,7 +3,7 @@ using ActiveActive.Tests.Architecture;
 
 namespace ActiveActive.Tests.Deployment;
 
-/// <summary>What <c>deploy/make-secrets</c> writes with <c>SECURITY=tls</c>; made when it is first asked for.</summary>
+/// <summary>What <c>deploy/make-secrets</c> writes by default; made when it is first asked for.</summary>
 public sealed class MadeSecrets
 {
     private bool _isMade;
@@ -22,7 +22,7 @@ public sealed class MadeSecrets
     {
         Tool.Require("openssl", "openssl");
         return Tool.RunAsync(new ProcessStartInfo(
-            "env", ["SECURITY=tls", .. environment, "sh", $"{Repository.Root}/deploy/make-secrets", "authority", "a=a", "b=b", "w=w"])
+            "env", [.. environment, "sh", $"{Repository.Root}/deploy/make-secrets", "authority", "a=a", "b=b", "w=w"])
         { WorkingDirectory = Folder });
     }
 }

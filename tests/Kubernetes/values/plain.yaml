@@ -1,4 +1,5 @@
-# Two sites with Kafka, connection strings without passwords, and all else by default.
+# Two sites with Kafka, connection strings without passwords, no TLS, and all else by default.
+tls: { enabled: false }
 sites:
   a:
     sql: Host=sql-a;Database=orleans;Username=orleans

@@ -134,5 +134,7 @@ Kestrel__Endpoints__Gateways__Certificate__KeyPath: /secrets/service.pem
 Tls__CertificateFile: /secrets/service.pem
 Tls__AuthorityFile: /secrets/services.pem
 Tls__AllowPlainText: {{ toJson (.Values.tls.allowPlainText | default "") }}
+{{- else }}
+Tls__AllowPlainText: "true"
 {{- end }}
 {{- end }}
