@@ -32,7 +32,9 @@ internal sealed record PostgresServer(PostgresSettings Settings, string Run, str
         await AskAsync("SET LOCAL idle_in_transaction_session_timeout = '10s'", row => 0).ConfigureAwait(false);
         var settings = (await AskAsync(PostgresSettings.Query, row => PostgresSettings.Read(row, options.Declared)).ConfigureAwait(false))!;
         if (options.OnlyReads) settings = settings with { IsReadOnly = settings.IsStandby, SkipsTriggers = false };
-        if (settings.Refusal(options.Needed) is { } refusal) return (null, refusal);
+        // A silo takes less than a flush only if the operator has declared so.
+        var needed = options is { Claim: not null, Declared: null } ? StoreDurability.PowerLoss : options.Needed;
+        if (settings.Refusal(needed) is { } refusal) return (null, refusal);
         var check = new PostgresCheck(connection, schema, cancellationToken);
         if (await check.RefuseRestoreAsync().ConfigureAwait(false) is { } restoring) return (null, restoring);
         var version = 0;

@@ -165,6 +165,7 @@ internal sealed partial class ServerLookout
         var (link, facts) = found;
         var evaluator = new Evaluator(link);
         var refusal = StoreSettingsCheck.Refusal(facts, _options.Needed)
+            ?? (_options.Claim is null ? null : StoreSettingsCheck.RefuseUndeclared(facts))
             ?? (facts.Kind == StoreServerKind.Garnet
                 ? await IsolatesScriptsAsync(found).ConfigureAwait(false) ? null : ScriptIsolation.Refusal
                 : await ScriptRights.RefusalAsync(evaluator, _scripts, _options.TrialKey).ConfigureAwait(false))
@@ -182,8 +183,6 @@ internal sealed partial class ServerLookout
         foreach (var script in _scripts) await link.Server.ExecuteAsync("SCRIPT", "LOAD", script.Text).ConfigureAwait(false);
         await RequireSameAsync(found).ConfigureAwait(false);
         LogAdmitted(_logger, Name(found), facts.Kind, facts.Version, facts.RunId, StoreSettingsCheck.Describe(facts));
-        if (StoreSettingsCheck.IsUnknown(facts)) LogHidesSettings(_logger, Name(found));
-        if (facts.Kind == StoreServerKind.Redis && facts.Setting("maxmemory-policy").Length == 0) LogHidesEviction(_logger, Name(found));
         if (facts is { Declared: { } declared, HidesSettings: false } && facts.Setting("appendonly") == "no")
             LogKeepsNoLog(_logger, Name(found), declared);
         if (facts is { HidesHistory: true, MayBePromoted: true }) LogHidesHistory(_logger, Name(found));
@@ -242,24 +241,11 @@ internal sealed partial class ServerLookout
         Message = "store {Address} reconnected: run {RunId}, no sign of lost data")]
     private static partial void LogReconnected(ILogger logger, string address, string runId);
 
-    [LoggerMessage(EventId = 4, Level = LogLevel.Warning,
-        Message =
-            "store {Address} hides its settings (this user may not call CONFIG GET), so it cannot be verified that it flushes each write "
-            + "before acknowledging it. Every restart counts as data loss: it gets its state from the other site again. Allow it with "
-            + "'ACL SETUSER name +config|get', or find out what its acknowledged writes survive and set Store:Durability")]
-    private static partial void LogHidesSettings(ILogger logger, string address);
-
     [LoggerMessage(EventId = 5, Level = LogLevel.Warning,
         Message =
             "store {Address} hides its identity (this user may not call INFO), so a server that was demoted and promoted again unnoticed "
             + "is assumed to have all data. Allow it with 'ACL SETUSER name +info'")]
     private static partial void LogHidesIdentity(ILogger logger, string address);
-
-    [LoggerMessage(EventId = 6, Level = LogLevel.Warning,
-        Message =
-            "store {Address} hides its eviction policy. With any but 'noeviction' it forgets state when it is full, and that may go "
-            + "unnoticed. Check the policy yourself, or allow 'ACL SETUSER name +info'")]
-    private static partial void LogHidesEviction(ILogger logger, string address);
 
     [LoggerMessage(EventId = 7, Level = LogLevel.Warning,
         Message =

@@ -94,14 +94,28 @@ public static class StoreSettingsCheck
         return DurabilityRefusal(facts, needed);
     }
 
+    /// <summary>Why a silo needs the operator's word for a server that <see cref="Refusal"/> admits; null if it needs none.</summary>
+    internal static string? RefuseUndeclared(StoreServerFacts facts)
+    {
+        const string Declare = "make sure that it never evicts, and set Store:Durability to what its acknowledged writes survive: "
+            + "PowerLoss or ProcessDeath.";
+        if (facts.Declared is not null) return null;
+        if (facts.HidesSettings)
+            return $"it hides whether it flushes and evicts. Allow 'ACL SETUSER name +config|get'. On a managed service, {Declare}";
+        if (facts.Kind == StoreServerKind.Redis && facts.Setting("maxmemory-policy").Length == 0)
+            return $"it hides its eviction policy. Allow 'ACL SETUSER name +info'. On a managed service, {Declare}";
+        return Shown(facts) == StoreDurability.PowerLoss ? null
+            : $"a loss of power would take acknowledged writes ({Settings(facts)}). {Remedy(facts, StoreDurability.PowerLoss)} "
+                + "To accept that for replicated state, set Store:Durability to ProcessDeath.";
+    }
+
     private static string? DurabilityRefusal(StoreServerFacts facts, StoreDurability needed)
     {
         var durability = Durability(facts);
         if (Contradicts(facts))
             return $"Store:Durability is {facts.Declared}, but its settings show that acknowledged writes survive {Name(durability)} "
                 + $"({Settings(facts)}). {Remedy(facts, facts.Declared!.Value)} Or remove Store:Durability.";
-        // Hidden settings get a warning, not a refusal: many services hide them and flush correctly. Declaring that one flushes late must
-        // not keep out a store that silence lets in.
+        // Many services hide their settings and flush correctly. A silo asks for a declaration; a command has none, and relies on that.
         if (durability >= needed || (facts.HidesSettings && (facts.Declared is not null || facts.Setting("appendonly") != "no")))
             return null;
         if (facts.Declared is { } declared && Shown(facts) != declared)

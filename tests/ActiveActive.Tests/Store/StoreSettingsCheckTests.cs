@@ -89,6 +89,23 @@ public sealed class StoreSettingsCheckTests
         else Assert.Contains(advice, refusal, StringComparison.Ordinal);
     }
 
+    /// <summary>O14: a silo takes nothing on trust that the operator has not declared.</summary>
+    [Theory]
+    [InlineData("appendonly=yes appendfsync=always maxmemory-policy=noeviction", false, null)]
+    [InlineData("appendonly=yes appendfsync=always", false, "hides its eviction policy")]
+    [InlineData("appendonly=yes maxmemory-policy=noeviction", true, "hides whether it flushes")]
+    [InlineData("appendonly=yes appendfsync=everysec maxmemory-policy=noeviction", false, "set Store:Durability to ProcessDeath")]
+    public void Durability_NeitherSeenNorDeclared_IsRefusedUntilDeclared(string settings, bool hidesSettings, string? advice)
+    {
+        var facts = Facts(StoreServerKind.Redis, settings) with { HidesSettings = hidesSettings };
+
+        var refusal = StoreSettingsCheck.RefuseUndeclared(facts);
+
+        if (advice is null) Assert.Null(refusal);
+        else Assert.Contains(advice, refusal, StringComparison.Ordinal);
+        Assert.Null(StoreSettingsCheck.RefuseUndeclared(facts with { Declared = StoreDurability.ProcessDeath }));
+    }
+
     private static StoreServerFacts Facts(StoreServerKind kind, string settings, string version = "7.0.15") => new(kind, version, "run",
         settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(s => s.Split('='))
         .ToDictionary(p => p[0], p => p[1], StringComparer.Ordinal));

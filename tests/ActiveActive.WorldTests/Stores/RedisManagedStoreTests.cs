@@ -59,18 +59,22 @@ public sealed class RedisManagedStoreTests() : ReplicatedStoreTests(new RedisPro
         Assert.Equal("life", await strong.ProbeAsync("s", default));
     }
 
+    /// <summary>O14.</summary>
     [Fact]
-    public async Task Connect_StoreHidesEverything_IsUnknownAndWarnedOf()
+    public async Task Connect_StoreHidesEverything_IsRefusedToASiloUntilItsDurabilityIsDeclared()
     {
-        await Redis.ExecuteAsync("CONFIG", "SET", "appendonly", "no", "maxmemory-policy", "allkeys-lru");
         await Redis.ExecuteAsync("ACL", "SETUSER", "default", "-config", "-info");
-        var log = new TestLog();
+        var claim = new StoreClaim("test", SiteId.Parse("a"), 0);
 
-        await using var silo = await SiteStoreUser.ConnectAsync(false, Server.ConnectionString, new VolatileArbiter(), log);
-        await using var store = await ConnectAsync();
+        var refused = await Assert.ThrowsAsync<StoreException>(() => ConnectAsync(options => options.Connection.Claim = claim));
+        await using var ofACommand = await ConnectAsync();
+        await using var declared = await ConnectAsync(options =>
+        {
+            options.Connection.Claim = claim;
+            options.Connection.Declared = StoreDurability.ProcessDeath;
+        });
 
-        Assert.Equal("unknown", store.DurabilityName);
-        Assert.Contains(log.Lines, line => line.Contains("set Store:Durability", StringComparison.Ordinal));
-        Assert.Contains(log.Lines, line => line.Contains("hides its eviction policy", StringComparison.Ordinal));
+        Assert.Contains("set Store:Durability", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(("unknown", "declared-process-death"), (ofACommand.DurabilityName, declared.DurabilityName));
     }
 }

@@ -20,16 +20,16 @@ public sealed class StoreAccessTests() : StoreServerTests(new RedisProcess())
     /// S2: missing permissions and their consequences are reported. A restart counts as data loss unless proven otherwise.
     /// </summary>
     [Theory]
-    [InlineData(true, "-config", "CONFIG GET")]
-    [InlineData(false, "-config", "CONFIG GET")]
-    [InlineData(true, "-@dangerous", "INFO")]
-    [InlineData(false, "-@dangerous", "INFO")]
-    public async Task User_MayNotAskForEverything_IsServedAndToldWhatIsMissing(bool isStrong, string rule, string missing)
+    [InlineData(true, "-config", "durability unknown")]
+    [InlineData(false, "-config", "durability unknown")]
+    [InlineData(true, "-@dangerous", "may not call INFO")]
+    [InlineData(false, "-@dangerous", "may not call INFO")]
+    public async Task User_MayNotAskForEverything_IsServedAndToldWhatIsMissing(bool isStrong, string rule, string told)
     {
         await AddUserAsync(rule);
         await using var silo = await ConnectAsync(isStrong);
         var before = await silo.WriteAsync();
-        Assert.Contains(_log.Lines, line => line.Contains($"may not call {missing}", StringComparison.Ordinal));
+        Assert.Contains(_log.Lines, line => line.Contains(told, StringComparison.Ordinal));
         await using (var another = await ConnectAsync(isStrong)) Assert.Equal(before, await another.WriteAsync());
 
         await Server.KillAsync();
