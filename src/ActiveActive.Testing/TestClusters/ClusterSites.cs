@@ -14,12 +14,10 @@ using Orleans.TestingHost;
 namespace ActiveActive.Testing;
 
 /// <summary>The two sites of one test cluster. Its own silos are site a, and site b runs while any of them does. Thread-safe.</summary>
-/// <remarks>Stores and arbiter outlive all silos, as a database would.</remarks>
+/// <remarks>Site b has as many silos as site a has had at once. Stores and arbiter outlive all silos, as a database would.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A test cluster does not tell of its end. With no silo running, only memory is left.")]
 internal sealed class ClusterSites(TwoSiteClusterOptions options)
 {
-    public const string SiloOfB = "b-1";
-
     /// <summary>A round of handovers takes time for each group, and has to be short to meet a test's calls.</summary>
     private const string GroupsThatMove = "8";
 
@@ -43,13 +41,13 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
         }
     }
 
-    /// <summary>The services of the silo of site b; null unless it runs.</summary>
-    public IServiceProvider? SiteB => _siteB?.Services;
+    /// <summary>The services of the silos of site b that run.</summary>
+    public IServiceProvider[] SiteB => _siteB?.Running ?? [];
 
     /// <param name="host">Of one of the cluster's silos.</param>
     /// <param name="silo">What the cluster has chosen for it.</param>
-    /// <param name="buildSiteB">Builds the other site's silo, which calls <see cref="AddSiteB"/>.</param>
-    public void AddSiteA(SiloHostBuilder host, ClusterSilo silo, Func<IHost> buildSiteB)
+    /// <param name="buildSiteB">Builds the other site's silo of a name, which calls <see cref="AddSiteB"/>.</param>
+    public void AddSiteA(SiloHostBuilder host, ClusterSilo silo, Func<string, IHost> buildSiteB)
     {
         // The first service starts first and stops last.
         host.Services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(services => new Member(this, services, buildSiteB)));
@@ -59,7 +57,7 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
     /// <inheritdoc cref="AddSiteA"/>
     public void AddSiteB(SiloHostBuilder host, ClusterSilo silo)
     {
-        Add(host, B, silo with { Name = SiloOfB });
+        Add(host, B, silo);
         host.AtBuild(() =>
         {
             // A configurator may name a cluster, or bring its own membership. Both sites would then be one cluster.
@@ -78,8 +76,8 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
         var clock = silo.GetRequiredService<TimeProvider>().GetType();
         if (clock.GetMethod(nameof(TimeProvider.CreateTimer))!.DeclaringType != typeof(TimeProvider))
             throw new OrleansConfigurationException(
-                $"UseTwoSites needs a clock that runs, and the silo's TimeProvider is a {clock.Name}. Register that under its own class "
-                + "or a key for your grains, or control time with ActiveActive.Testing.TwoSites.");
+                $"UseTwoSites needs a clock that runs, and the silo's TimeProvider is a {clock.Name}. Register that under the key "
+                + "TimeProviderNames.Grains, or control time with ActiveActive.Testing.TwoSites.");
     }
 
     private void Add(SiloHostBuilder host, SiteId site, ClusterSilo silo)
@@ -100,11 +98,12 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
             .AddInMemoryCollection(InMemorySilo.DefaultsFor(given, silo.Name, isLikeProduction: false)).AddConfiguration(given).Build();
         var settings = SiloSettings.Read(configuration, _world.Sites[site]) with { HasOwnTransport = site == A };
         InMemorySilo.AddTo(host with { Configuration = configuration }, settings, TimeProvider.System, StartTimeout);
+        host.UseOrleans(orleans => orleans.OnlyWarn());
         host.Services.AddSingleton<IConfigureGrainContextProvider>(_ => new RelayEnds(this, isInSiteA: site == A));
         StartupTasks.ExpectCalls(host.Services);
     }
 
-    private Task JoinAsync(IServiceProvider silo, Func<IHost> buildSiteB, CancellationToken cancellationToken)
+    private Task JoinAsync(IServiceProvider silo, Func<string, IHost> buildSiteB, CancellationToken cancellationToken)
     {
         RequireRunningClock(silo);
         lock (_gate)
@@ -112,7 +111,8 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
             _siteA.Add(silo);
             _groups ??= _world.CreateGroupsAsync(silo.GetRequiredService<SiloSettings>(), cancellationToken);
             var before = Task.WhenAll(_groups, _stopped);
-            _siteB ??= new(before, buildSiteB);
+            _siteB ??= new(before);
+            _siteB.GrowTo(_siteA.Count, buildSiteB);
             return before;
         }
     }
@@ -123,15 +123,17 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(StartTimeout);
         var siteB = _siteB!;
-        var other = await siteB.Started.WaitAsync(limit.Token).ConfigureAwait(false);
-        foreach (var (services, peer) in new[] { (silo, B), (other, A) })
+        await siteB.WhenStartedAsync().WaitAsync(limit.Token).ConfigureAwait(false);
+        var others = siteB.Running;
+        foreach (var (services, peer) in others.Select(other => (other, A)).Prepend((silo, B)))
         {
             await TestHostAccess.WhenCompleteAsync(services, peer, limit.Token).ConfigureAwait(false);
             await TestHostAccess.WhenInformedAsync(services, limit.Token).ConfigureAwait(false);
             await TestHostAccess.WhenAcquaintedAsync(services, limit.Token).ConfigureAwait(false);
         }
 
-        if (options.MoveOwnershipEvery is { } pause) siteB.BeginMoves(stop => OwnershipMoves.RunAsync(other, this, pause, stop));
+        if (options.MoveOwnershipEvery is not { } pause) return;
+        siteB.BeginMoves(stop => OwnershipMoves.RunAsync(others[0], this, pause, stop));
     }
 
     private Task LeaveAsync(IServiceProvider silo, CancellationToken cancellationToken)
@@ -147,7 +149,8 @@ internal sealed class ClusterSites(TwoSiteClusterOptions options)
     }
 
     /// <summary>Ties site b to one of the cluster's silos.</summary>
-    private sealed class Member(ClusterSites sites, IServiceProvider silo, Func<IHost> buildSiteB) : IHostedLifecycleService, IDisposable
+    private sealed class Member(ClusterSites sites, IServiceProvider silo, Func<string, IHost> buildSiteB)
+        : IHostedLifecycleService, IDisposable
     {
         public Task StartingAsync(CancellationToken cancellationToken) => sites.JoinAsync(silo, buildSiteB, cancellationToken);
 

@@ -24,7 +24,7 @@ internal sealed class ConfiguredSilos : IHostConfigurator
             ofClient.Add(last);
         });
         // It runs at each Build, so each cluster has its own sites.
-        builder.ConfigureHostConfiguration(configuration => configuration.Add(new Place(new ClusterSites(options), isSiteB: false)));
+        builder.ConfigureHostConfiguration(configuration => configuration.Add(new Place(new ClusterSites(options), nameInSiteB: null)));
     }
 
     public void Configure(IHostBuilder hostBuilder)
@@ -33,27 +33,27 @@ internal sealed class ConfiguredSilos : IHostConfigurator
         var place = configuration.Providers.OfType<Place>().FirstOrDefault() ?? throw new InvalidOperationException(
             "UseTwoSites needs silos in the test's own process: remove StandaloneSiloHandle from CreateSiloAsync.");
         var silo = new ClusterSilo(
-            configuration["Orleans:ServiceId"]!, configuration["Orleans:ClusterId"]!, configuration["Orleans:Name"]!);
+            configuration["Orleans:ServiceId"]!, configuration["Orleans:ClusterId"]!, place.NameInSiteB ?? configuration["Orleans:Name"]!);
         SiloHostBuilder.Defer(hostBuilder, (_, host) =>
         {
-            if (place.IsSiteB) place.Sites.AddSiteB(host, silo);
-            else place.Sites.AddSiteA(host, silo, () => BuildSiteB(configuration, place.Sites));
+            if (place.NameInSiteB is not null) place.Sites.AddSiteB(host, silo);
+            else place.Sites.AddSiteA(host, silo, name => BuildSiteB(name, configuration, place.Sites));
         });
     }
 
-    private static IHost BuildSiteB(IConfiguration ofSiteA, ClusterSites sites)
+    private static IHost BuildSiteB(string name, IConfiguration ofSiteA, ClusterSites sites)
     {
         var same = ofSiteA.AsEnumerable().Where(one => !OfSiteA.Any(key => one.Key.StartsWith(key, StringComparison.OrdinalIgnoreCase)));
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection(same).Add(new Place(sites, isSiteB: true)).Build();
-        return TestClusterHostFactory.CreateSiloHost(ClusterSites.SiloOfB, configuration);
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(same).Add(new Place(sites, name)).Build();
+        return TestClusterHostFactory.CreateSiloHost(name, configuration);
     }
 
     /// <summary>Orleans makes a configurator from its class alone, so only the configuration can carry an object to it.</summary>
-    private sealed class Place(ClusterSites sites, bool isSiteB) : ConfigurationProvider, IConfigurationSource
+    private sealed class Place(ClusterSites sites, string? nameInSiteB) : ConfigurationProvider, IConfigurationSource
     {
         public ClusterSites Sites => sites;
 
-        public bool IsSiteB => isSiteB;
+        public string? NameInSiteB => nameInSiteB;
 
         public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
     }

@@ -21,9 +21,9 @@ internal sealed class InProcessSilos(InProcessTestClusterOptions cluster, Cluste
     private ClusterSilo Describe(InProcessTestSiloSpecificOptions silo) => new(cluster.ServiceId, cluster.ClusterId, silo.SiloName);
 
     /// <summary>As the cluster builds its own.</summary>
-    private IHost BuildSiteB()
+    private IHost BuildSiteB(string name)
     {
-        var silo = new InProcessTestSiloSpecificOptions { SiloName = ClusterSites.SiloOfB };
+        var silo = new InProcessTestSiloSpecificOptions { SiloName = name };
         var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings
         {
             ApplicationName = silo.SiloName,

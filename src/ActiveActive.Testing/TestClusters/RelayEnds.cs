@@ -61,8 +61,9 @@ internal sealed class RelayEnds : IConfigureGrainContextProvider, IConfigureGrai
 
     private Task EndGrain(IGrainContext relay)
     {
-        if (!_endedByTest.Remove(relay) || !TestHostAccess.IsRelay(relay) || _sites.SiteB is not { } other
-            || SiloInternals.ActivationsOf(other)(relay.GrainId) is not { } grain) return Task.CompletedTask;
+        if (!_endedByTest.Remove(relay) || !TestHostAccess.IsRelay(relay)) return Task.CompletedTask;
+        var grain = _sites.SiteB.Select(silo => SiloInternals.ActivationsOf(silo)(relay.GrainId)).OfType<IGrainContext>().FirstOrDefault();
+        if (grain is null) return Task.CompletedTask;
         grain.Deactivate(new(DeactivationReasonCode.ApplicationRequested, $"{ByTest} was called."));
         return grain.Deactivated;
     }

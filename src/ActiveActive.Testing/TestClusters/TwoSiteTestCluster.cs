@@ -6,9 +6,9 @@ namespace Orleans.TestingHost;
 public static class TwoSiteTestCluster
 {
     /// <summary>
-    /// Makes the cluster's silos site <c>a</c>, and runs site <c>b</c> beside them, with one silo and the same configurators. Every grain
-    /// is shared, as with <c>Sharing:Default=Strong</c>, and each site owns half of them. The client stays Orleans' own, and calls site
-    /// <c>a</c>. Stores, arbiter and the link between the sites are in memory.
+    /// Makes the cluster's silos site <c>a</c>, and runs site <c>b</c> beside them, with as many silos and the same configurators. Every
+    /// grain is shared, as with <c>Sharing:Default=Strong</c>, and each site owns half of them. The client stays Orleans' own, and calls
+    /// site <c>a</c>. Stores, arbiter and the link between the sites are in memory.
     /// </summary>
     /// <param name="builder">The cluster.</param>
     /// <param name="configure">Sets the options.</param>

@@ -17,6 +17,22 @@ public sealed class TwoSiteClusterTests
     }
 
     [Fact]
+    public async Task SiteB_HasAsManySilosAsTheCluster()
+    {
+        var started = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        var builder = VisitConfigurator.InProcess().UseTwoSites();
+        await using var cluster = builder.ConfigureSilo((_, silo) => silo.AddStartupTask((services, _) =>
+        {
+            started.Enqueue(services.GetRequiredService<ISiteIdentity>().Site.Value);
+            return Task.CompletedTask;
+        })).Build();
+
+        await cluster.DeployAsync();
+
+        Assert.Equal(["a", "a", "b", "b"], started.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public async Task Ownership_MovesWhileTheTestRuns_NoCallFailsAndNoEventIsLost()
     {
         await using var cluster = VisitConfigurator.Classic().UseTwoSites(sites => sites.MoveOwnershipEvery = TimeSpan.Zero).Build();
