@@ -79,8 +79,9 @@ public static class ActiveActiveClient
         problems.ThrowIfAny();
         options.AddClusters(gateway, clusters, connect, OperationsTelemetry.AreTraced(configuration));
         options.MayWait = request => !TransactionCalls.HoldsLocks(request);
-        options.TakesTimeoutFromSilos =
-            string.IsNullOrWhiteSpace(configuration["Gateway:AttemptTimeout"] + configuration["Gateway:CallTimeout"]);
+        options.TakesTimeoutFromSilos = string.IsNullOrWhiteSpace(
+            configuration["Gateway:AttemptTimeout"] + configuration["Gateway:CallTimeout"]
+            + configuration[ClusterSettings.ResponseTimeoutKey]);
         return problems.Warnings;
     }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Globalization;
 using ActiveActive.Gateway.Hosting;
 using ActiveActive.Membership;
 using ActiveActive.Operations;
@@ -26,6 +27,9 @@ public sealed class ClusterOptions
 /// <param name="Membership">Where its silos are listed; null when the application says how to reach them.</param>
 internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Membership)
 {
+    /// <summary>Where Orleans' client reads its timeout.</summary>
+    public const string ResponseTimeoutKey = "Orleans:Messaging:ResponseTimeout";
+
     private const int MaxNameLength = 150;
 
     /// <summary>The credentials for its silos; null for plain text.</summary>
@@ -48,6 +52,7 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
     public static Dictionary<SiteId, ClusterSettings> ReadAll(
         SettingsView configuration, GatewayOptions gateway, TlsSettings tls, bool areListed, ConfigurationProblems problems)
     {
+        TakeOrleansSettings(configuration, gateway);
         problems.Require(SiteId.TryParse(gateway.Site, out var home), "Gateway:Site", gateway.Site, $"id of the own site, {SiteRule}");
         problems.Require(IsName(gateway.ServiceId), "Gateway:ServiceId", gateway.ServiceId, NameRule);
         ValidateTimes(gateway, problems);
@@ -113,6 +118,17 @@ internal sealed record ClusterSettings(string ClusterId, MembershipDatabase? Mem
         // Silo addresses are known only at run time. Each silo checks its own against the rule.
         if (options.PlainText) tls.Rule.Check($"{key}:PlainText", "true", ["silos"], isTls: false, "remove it once the silos have TLS");
         return this with { Tls = options.PlainText ? null : tls.Own };
+    }
+
+    /// <summary>What the application has told Orleans' client holds where section <c>Gateway</c> is silent.</summary>
+    private static void TakeOrleansSettings(SettingsView configuration, GatewayOptions gateway)
+    {
+        if (string.IsNullOrWhiteSpace(configuration["Gateway:ServiceId"]) && configuration["Orleans:ServiceId"] is { Length: > 0 } id)
+            gateway.ServiceId = id;
+        if (!string.IsNullOrWhiteSpace(configuration["Gateway:CallTimeout"])
+            || !TimeSpan.TryParse(configuration[ResponseTimeoutKey], CultureInfo.InvariantCulture, out var timeout)) return;
+        gateway.CallTimeout = timeout;
+        if (gateway.AttemptTimeout > timeout) gateway.AttemptTimeout = timeout;
     }
 
     private static void ValidateTimes(GatewayOptions gateway, ConfigurationProblems problems)

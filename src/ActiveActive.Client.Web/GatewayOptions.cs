@@ -13,9 +13,9 @@ public sealed class GatewayOptions
     [Description("name of this gateway, unique in the installation, e.g. gateway-a")]
     public string Name { get; set; } = "";
 
-    /// <summary>Constant for the life of the data; the same as in the silos.</summary>
-    [Description("constant for the life of the data; the same as in the silos")]
-    public string ServiceId { get; set; } = "shop";
+    /// <summary>Constant for the life of the data; the same as in the silos. By default <c>Orleans:ServiceId</c>.</summary>
+    [Description("constant for the life of the data; the same as in the silos; default: Orleans' service id")]
+    public string ServiceId { get; set; } = Orleans.Configuration.ClusterOptions.DefaultServiceId;
 
     /// <summary>Listener of the HTTP contract.</summary>
     [Description("listener of the HTTP contract")]

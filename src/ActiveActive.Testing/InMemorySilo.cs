@@ -5,6 +5,7 @@ using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
+using Orleans.Hosting;
 
 namespace ActiveActive.Testing;
 
@@ -34,6 +35,9 @@ internal static class InMemorySilo
         host.Services.ConfigureOpenTelemetryMeterProvider(KeepOwnMetrics);
         TestHostAccess.SetStartGrace(host.Services, startGrace);
     }
+
+    /// <summary>Lets a silo start with warnings. It sees all grains and test doubles of a suite, and has providers for some.</summary>
+    public static ISiloBuilder OnlyWarn(this ISiloBuilder silo) => silo.Configure<SharingOptions>(sharing => sharing.OnlyWarns = true);
 
     /// <summary>A silo that is merely slow on a busy machine must not count as dead. The others must stay below that of a call.</summary>
     private static Dictionary<string, string?> LongTimeouts(IConfiguration given)

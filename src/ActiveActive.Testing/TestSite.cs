@@ -105,6 +105,9 @@ public sealed class TestSite
     /// <summary>See <see cref="TestHostAccess.SetStartGrace"/>. Without it, a site that starts slowly would lose its groups.</summary>
     internal TimeSpan StartGrace { private get; set; }
 
+    /// <summary>Runs before each silo starts, with the settings as the application has settled them; null for nothing.</summary>
+    internal Func<SiloSettings, Task>? Prepare { private get; set; }
+
     /// <summary>Its parts outside the silos.</summary>
     internal InMemorySite Memory => _memory;
 
@@ -179,7 +182,7 @@ public sealed class TestSite
         builder.Logging.ClearProviders();
         if (_options.Log is { } log) builder.Logging.AddProvider(log);
         var host = SiloHostBuilder.Of(builder);
-        InMemorySilo.AddTo(host, SiloSettings.Read(builder.Configuration, _memory), Clock, StartGrace);
+        InMemorySilo.AddTo(host, SiloSettings.Read(builder.Configuration, _memory, defersRefusals: true), Clock, StartGrace);
         // Orleans takes a silo's start from the real clock, but judges its age by this one: a new silo would seem long dead.
         builder.Services.Configure<ClusterMembershipOptions>(membership =>
         {
@@ -198,6 +201,7 @@ public sealed class TestSite
         app = builder.Build();
         try
         {
+            if (Prepare is not null) await Prepare(app.Services.GetRequiredService<SiloSettings>()).ConfigureAwait(false);
             await app.StartAsync(cancellationToken).ConfigureAwait(false);
             return app;
         }

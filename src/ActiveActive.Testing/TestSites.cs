@@ -1,4 +1,5 @@
 using ActiveActive.InMemory;
+using ActiveActive.Silo;
 using ActiveActive.Silo.InMemory;
 using Orleans.Hosting;
 
@@ -19,6 +20,8 @@ public sealed class TestSites : IAsyncDisposable
     private const string Far = ":far";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private readonly InMemoryWorld _world;
+    private readonly Lock _gate = new();
+    private Task? _groups;
 
     private TestSites(SiteId[] ids, TwoSitesOptions options, Action<ISiloBuilder>? configure)
     {
@@ -119,7 +122,7 @@ public sealed class TestSites : IAsyncDisposable
             TestSite[] first = [.. started.All.SkipLast(later.Length)];
             foreach (var site in first) site.Memory.Others = [.. first.Where(other => other != site).Select(other => other.Id)];
             foreach (var site in first) site.StartGrace = Patience;
-            await started._world.CreateGroupsAsync(first[0].ReadSettings(0), cancellationToken).ConfigureAwait(false);
+            foreach (var site in first) site.Prepare = settings => started.CreateGroupsOnceAsync(settings, cancellationToken);
             await Task.WhenAll(first.Select(site => site.StartAsync(cancellationToken))).ConfigureAwait(false);
             await Task.WhenAll(first.SelectMany(site => site.Memory.Others, (site, id) => site.WhenCompleteAsync(id, cancellationToken)))
                 .ConfigureAwait(false);
@@ -183,6 +186,12 @@ public sealed class TestSites : IAsyncDisposable
             () => Watermarks.AskAsync(site.Grains, site.Memory.Others).WaitAsync(cancellationToken),
             marks => readers.All(reader => marks.Any(mark => mark.Site == reader && mark.Time?.Until >= from)),
             cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The groups are stored under the service id, which only a built silo knows.</summary>
+    private Task CreateGroupsOnceAsync(SiloSettings settings, CancellationToken cancellationToken)
+    {
+        lock (_gate) return _groups ??= _world.CreateGroupsAsync(settings, cancellationToken);
     }
 
     private void Between(string one, string other, Action<VolatileNetwork> change)

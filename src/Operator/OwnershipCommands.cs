@@ -67,7 +67,7 @@ internal sealed class OwnershipCommands
     { Description = "assembly with a provider of another kind of store or arbiter", HelpName = "FILE", Recursive = true };
     private readonly Option<string?> _service = new("--service-id")
     {
-        Description = "service id (default: the backup's or the arbiter's, else env Silo__ServiceId, the local world's, or shop)",
+        Description = "service id (default: the backup's or the arbiter's, else env Silo__ServiceId, the local world's, or 'default')",
         HelpName = "ID", Recursive = true,
     };
     private readonly Option<GivenTime?> _lease = Durations.Option(

@@ -1,4 +1,6 @@
 using ActiveActive.Operations;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Shop.Grains;
 
 namespace ActiveActive.Silo;
@@ -36,6 +38,9 @@ public sealed class SiloHost : IAsyncDisposable
 
         void AddShop(WebApplicationBuilder builder, SiloSettings settings)
         {
+            // First, so that Silo:ServiceId replaces it.
+            builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterOptions>>(
+                new ConfigureOptions<ClusterOptions>(cluster => cluster.ServiceId = "shop")));
             builder.Services.AddSingleton(new ShopStreams(settings.StreamProviders));
             builder.UseOrleans(silo => silo.AddShopGrains());
             configure(builder);

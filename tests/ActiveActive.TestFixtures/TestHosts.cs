@@ -56,6 +56,8 @@ public sealed class TestHosts : IObserver<DiagnosticListener>, IObserver<KeyValu
         if (Has<MeterProvider>()) services.ConfigureOpenTelemetryMeterProvider(DropOtherSilos);
         if (!Has<Orleans.Runtime.Silo>()) return;
         services.PostConfigure<GrainDirectoryOptions>(Shrink);
+        // Each silo sees the grains of all tests. Those of the refusals turn this off again.
+        services.Configure<SharingOptions>(sharing => sharing.OnlyWarns = true);
         // A TestSite has to end its own, as it does for users.
         if (!services.Any(service => service.ImplementationInstance is TestClock)) services.AddHostedService<FailedStart>();
 

@@ -220,19 +220,20 @@ def try_app_host(reader: Reader, translate) -> None:
     reader.environment["HOME"] = str(place)
     say(f"  {start.strip()}")
     reader.leave_running(start.strip())
-    silos: dict[str, str] = {}
+    silos: dict[str, dict[str, str]] = {}
 
     def started() -> bool:
         assert reader.running and reader.running.poll() is None, reader.log.read_text()[-4000:]
-        silos.update({settings["Silo__Name"]: settings["Silo__OperationsUrl"] for settings in world_of(place).values() if "Silo__Name" in settings})
+        silos.update({settings["Silo__Name"]: settings for settings in world_of(place).values() if "Silo__Name" in settings})
         return len(silos) == 2
     until("a silo in each site", started)
-    for silo in silos.values():
+    pages = {name: re.findall(r"http://[^;]+", settings["ASPNETCORE_URLS"])[0] for name, settings in silos.items()}
+    for silo in (settings["Silo__OperationsUrl"] for settings in silos.values()):
         reader.wait_for(f"{silo} to be ready", lambda: reader.curl(f"curl {silo}/readyz").returncode == 0)
-    reader.call(f"curl -X POST {silos['a-1']}/votes/tea/ann # 1")
+    reader.call(f"curl -X POST {pages['a-1']}/votes/tea/ann # 1")
 
     def both_count() -> bool:
-        done = subprocess.run(reader.network.inside(f"curl -s -X POST {silos['b-1']}/votes/tea/bob"), text=True, stdout=subprocess.PIPE)
+        done = subprocess.run(reader.network.inside(f"curl -s -X POST {pages['b-1']}/votes/tea/bob"), text=True, stdout=subprocess.PIPE)
         return done.stdout == "2"
     until("the vote of site a to count in site b", both_count)
     os.killpg(reader.running.pid, signal.SIGKILL)

@@ -9,9 +9,13 @@ namespace ActiveActive;
 /// <see cref="SiteLocal"/>: the class, its longest namespace, its assembly. Then <see cref="Default"/>.</remarks>
 public sealed class SharingOptions
 {
-    /// <summary>For grain classes that nothing else decides; default <see cref="SharingMode.SiteLocal"/>.</summary>
-    [Description("Strong: each grain exists once across the sites, with its state in both; SiteLocal: once in each site")]
-    public SharingMode Default { get; set; }
+    /// <summary>For grain classes that nothing else decides. A silo that has such a class does not start until this is set.</summary>
+    [Description("required for ordinary grains. Strong: each exists once across the sites; SiteLocal: once in each site")]
+    public SharingMode Default
+    {
+        get => ChosenDefault ?? SharingMode.SiteLocal;
+        set => ChosenDefault = value;
+    }
 
     /// <summary>Full names of grain classes, namespaces and assemblies that are <see cref="SharingMode.Strong"/>.</summary>
     [Description("list of grain classes, namespaces and assemblies that exist once across the sites")]
@@ -27,12 +31,29 @@ public sealed class SharingOptions
     public IList<string> KeepProviders { get; } = [];
 
     /// <summary>Where the data is that the application stored before it was shared; default <see cref="SharingImport.AnySite"/>.</summary>
+    /// <remarks>Setting it to that accepts an import that cannot end by itself.</remarks>
     [Description("where to look for data from before it was shared: AnySite, OwnSite (each site's providers have all of it) or None")]
-    public SharingImport Import { get; set; }
+    public SharingImport Import
+    {
+        get => ChosenImport ?? SharingImport.AnySite;
+        set => ChosenImport = value;
+    }
 
     /// <summary>How many rows of the old providers each site imports in the background; default 250, and 0 for none.</summary>
     [Description("rows a second that each site imports from the old providers in the background; 0 for none")]
     public int ImportStatesPerSecond { get; set; } = 250;
+
+    /// <summary>Null unless the application has set <see cref="Default"/>.</summary>
+    internal SharingMode? ChosenDefault { get; set; }
+
+    /// <summary>Null unless the application has set <see cref="Import"/>.</summary>
+    internal SharingImport? ChosenImport { get; set; }
+
+    /// <summary>Whether the application's providers stay in use, because the silo has no site and its own stores are in memory.</summary>
+    internal bool UsesOwnProviders { get; set; }
+
+    /// <summary>Whether the silo starts in spite of warnings. A test cluster has test doubles, and no data to lose.</summary>
+    internal bool OnlyWarns { get; set; }
 }
 
 /// <summary>How a grain class is shared between the sites.</summary>

@@ -17,11 +17,16 @@ internal sealed class CheckHook(string file, Func<IServiceProvider, CheckResult?
     /// <summary>Where <c>activeactive deploy</c> wants the facts that it writes a deployment from; null in any other run.</summary>
     public static string? FactsFile => Environment.GetEnvironmentVariable("ACTIVEACTIVE_FACTS_FILE");
 
+    /// <summary>Whether this process is being checked, and will end before it starts.</summary>
+    public static bool IsChecking => ReportFile is not null;
+
+    private static string? ReportFile => Environment.GetEnvironmentVariable("ACTIVEACTIVE_CHECK_FILE");
+
     /// <summary>To be called before <c>Main</c>.</summary>
     /// <param name="checkSilo">Gives null for a host that is no silo.</param>
     public static void Install(Func<IServiceProvider, CheckResult?> checkSilo)
     {
-        if (Environment.GetEnvironmentVariable("ACTIVEACTIVE_CHECK_FILE") is not { } path) return;
+        if (ReportFile is not { } path) return;
         Environment.SetEnvironmentVariable("DOTNET_STARTUP_HOOKS", null); // programs that the application runs lack the hook's assembly
         DiagnosticListener.AllListeners.Subscribe(new CheckHook(path, checkSilo));
     }
@@ -77,7 +82,12 @@ internal sealed record CheckResult(string[] Lines, int Code)
     public static CheckResult Of(IReadOnlyList<(string Kind, string Name, string How, string? Warning)> entries)
     {
         string[] warnings = [.. entries.Where(e => e.Warning is not null).Select(e => $"warning: {e.Kind} {e.Name}: {e.Warning}")];
-        var total = warnings.Length switch { 0 => "No warnings.", 1 => "1 warning.", var count => $"{count} warnings." };
+        var total = warnings.Length switch
+        {
+            0 => "No warnings.",
+            1 => "1 warning, which stops a start.",
+            var count => $"{count} warnings, which stop a start.",
+        };
         return new([.. entries.Select(e => $"{e.Kind,-9} {e.Name}: {e.How}"), "", .. warnings, total], warnings is [] ? 0 : HasWarnings);
     }
 }

@@ -3,10 +3,9 @@ using System.Net;
 namespace ActiveActive.Operations;
 
 /// <summary>Plain text only on loopback: every address in a host's settings is checked against this at start.</summary>
-/// <param name="isEnforced">False for settings with no <c>Tls</c> section, as in earlier releases: these only get warnings.</param>
 /// <param name="allowed">The value of <c>Tls:AllowPlainText</c>.</param>
 /// <param name="problems">Receives refusals and warnings.</param>
-internal sealed class PlainTextRule(bool isEnforced, string allowed, ConfigurationProblems problems)
+internal sealed class PlainTextRule(string allowed, ConfigurationProblems problems)
 {
     private const string Placeholder = "change-me";
 
@@ -40,8 +39,7 @@ internal sealed class PlainTextRule(bool isEnforced, string allowed, Configurati
         if (isTls) return;
         var (shown, what) = (value.Length == 0 ? null : Secrets.Show(key, value), "plain text beyond loopback");
         if (IsAllowed(key)) problems.Warn(key, shown, $"{what}, as Tls:AllowPlainText permits. To fix it, {remedy}.");
-        else if (isEnforced) problems.Add(key, shown, $"{what}: {remedy}, or add {key} to Tls:AllowPlainText.");
-        else problems.Warn(key, shown, $"{what}, which anybody on the network can read and change: {remedy} (docs/reference/security.md).");
+        else problems.Add(key, shown, $"{what}: {remedy}, or add {key} to Tls:AllowPlainText.");
     }
 
     /// <summary>Checks a URL against the rule; a malformed one is reported elsewhere.</summary>

@@ -31,7 +31,7 @@ internal sealed record TlsSettings(WatchedFiles<TlsCredentials>? Own, PlainTextR
     {
         var section = OptionsSection.Bind<TlsSection>(configuration, "Tls", problems);
         var hasFiles = section is not { CertificateFile: "", PrivateKeyFile: "", AuthorityFile: "" };
-        var rule = new PlainTextRule(isEnforced: hasFiles || section.AllowPlainText.Length > 0, section.AllowPlainText, problems);
+        var rule = new PlainTextRule(section.AllowPlainText, problems);
         var isWhole = hasFiles
             && problems.Require(section.CertificateFile.Length > 0, "Tls:CertificateFile", null, "specify this process's PEM certificate.")
             && problems.Require(section.AuthorityFile.Length > 0, "Tls:AuthorityFile", null, "specify the PEM file of its CA.");

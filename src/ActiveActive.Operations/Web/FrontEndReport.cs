@@ -1,13 +1,11 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace ActiveActive.Operations.Web;
 
-/// <summary>Says what a front end keeps in one server: to <c>check</c>, and to the log as it starts.</summary>
-internal sealed partial class FrontEndReport(
-    IServiceCollection services, IConfiguration application, IServiceProvider provider, ILogger<FrontEndReport> logger) : IHostedService
+/// <summary>Tells <c>check</c> what a front end keeps in one server, and refuses a start with what is not meant to (O14).</summary>
+internal sealed class FrontEndReport(IServiceCollection services, IConfiguration application, IServiceProvider provider) : IHostedService
 {
     public static void AddTo(IServiceCollection services, IConfiguration application) => services
         .AddSingleton(provider => ActivatorUtilities.CreateInstance<FrontEndReport>(provider, services, application))
@@ -21,9 +19,12 @@ internal sealed partial class FrontEndReport(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var (name, how, warning) in Read(isDeployed: true))
-            if (warning is not null) LogWarning(logger, name, how, warning);
-        return Task.CompletedTask;
+        ConfigurationProblem[] problems =
+        [
+            .. Read(isDeployed: true).Where(part => part.Warning is not null)
+                .Select(part => new ConfigurationProblem($"web {part.Name}", null, part.Warning!) { IsKeyWrong = true }),
+        ];
+        return problems is [] ? Task.CompletedTask : throw new ConfigurationException(problems);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -37,7 +38,4 @@ internal sealed partial class FrontEndReport(
                 : $"{part.Warning} If this is intended, add '{part.Setting}' to the front end's Sharing:SiteLocal.",
         });
     }
-
-    [LoggerMessage(1, LogLevel.Warning, "web {Name}: {How}. {Warning}")]
-    private static partial void LogWarning(ILogger logger, string name, string how, string warning);
 }

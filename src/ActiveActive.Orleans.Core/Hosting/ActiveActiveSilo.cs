@@ -12,14 +12,15 @@ public static class ActiveActiveSilo
 {
     /// <summary>
     /// Adds a silo: Orleans with its site's membership and stores, replicated and strong state, and the link to the other site. It uses the
-    /// application's settings (<c>docs/reference/configuration.md</c>). Without any, it runs as a single in-memory site.
+    /// application's settings (<c>docs/reference/configuration.md</c>). Without those of a site, it starts only in the environment
+    /// <c>Development</c>, as a single site on the application's own providers.
     /// </summary>
     /// <param name="builder">The application.</param>
     /// <param name="configure">Configures the silo, as with <c>UseOrleans</c>: start-up tasks, filters, storage, streams.</param>
     /// <returns>The application.</returns>
     /// <exception cref="ConfigurationException">The settings are invalid; each problem is listed with its key and remedy.</exception>
-    /// <remarks>Health, metrics and dashboard have their own listener (<c>Silo:OperationsUrl</c>), which also serves the application's
-    /// endpoints. To listen elsewhere, set <c>urls</c>, <c>ASPNETCORE_HTTP_PORTS</c> or <c>Kestrel:Endpoints</c> as usual.</remarks>
+    /// <remarks>Health, metrics and dashboard have their own listener (<c>Silo:OperationsUrl</c>). For the application's endpoints, set
+    /// <c>urls</c>, <c>ASPNETCORE_HTTP_PORTS</c> or <c>Kestrel:Endpoints</c> as usual.</remarks>
     public static WebApplicationBuilder AddActiveActiveSilo(this WebApplicationBuilder builder, Action<ISiloBuilder>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -36,7 +37,8 @@ public static class ActiveActiveSilo
         StartMistakes.Tell(static _ => null);
         var memory = LoneSite.IsMeant(builder.Configuration) ? LoneSite.Add(builder.Services) : null;
         var mayHaveMembers = configure is not null || builder.Configuration.GetSection("Orleans:Clustering").Exists();
-        var settings = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
+        var read = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers, defersRefusals: true);
+        var settings = read with { IsSiteless = memory is not null };
         ExplainFailures(settings.Silo.OperationsUrl);
         builder.AddSilo(settings, TimeProvider.System);
         builder.Extend(configure);

@@ -23,7 +23,7 @@ internal sealed class PagesServer(SiloSettings settings, SiloPages pages, Starti
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        var serve = pages.Build(services, context => Results.NotFound().ExecuteAsync(context));
+        var serve = pages.Build(services);
         starting.Dispose();
         _server = new(services, kestrel => SiloPages.Listen(kestrel, settings), services, serve);
         return _server.StartAsync(cancellationToken);

@@ -11,6 +11,9 @@ internal sealed record SiloHostBuilder(
     /// <summary>Whether the application's web server also serves the silo's pages. Otherwise they get a server of their own.</summary>
     public bool SharesServer { get; private init; }
 
+    /// <summary>Whether the host's own endpoints are for operators, and stand beside the silo's pages.</summary>
+    public bool ServesOnlyOperators { get; init; }
+
     public static SiloHostBuilder Of(WebApplicationBuilder builder) => new(
         builder.Services, builder.Configuration, use => builder.UseOrleans(use),
         last => builder.Host.ConfigureContainer<object>((_, _) => last()))

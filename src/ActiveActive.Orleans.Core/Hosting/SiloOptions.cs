@@ -13,9 +13,9 @@ public sealed class SiloOptions
     [Description("silo name, unique in the installation, e.g. a-1; default: derived from the machine name and Silo:SiloPort")]
     public string Name { get; set; } = "";
 
-    /// <summary>Constant for the life of the data: part of every store key.</summary>
-    [Description("part of every store key, so fixed for the life of the data; the same in both sites")]
-    public string ServiceId { get; set; } = "shop";
+    /// <summary>Constant for the life of the data: part of every store key. By default the application's in Orleans.</summary>
+    [Description("part of every store key, so fixed for the life of the data; the same in both sites; default: Orleans' service id")]
+    public string ServiceId { get; set; } = Orleans.Configuration.ClusterOptions.DefaultServiceId;
 
     /// <summary>This site's Orleans cluster; by default derived from <see cref="ServiceId"/> and <see cref="Site"/>.</summary>
     [Description("this site's Orleans cluster id; default: derived from Silo:ServiceId and Silo:Site")]
@@ -52,7 +52,7 @@ public sealed class SiloOptions
     /// Timeout of a grain call: 500 ms to 5 min. Keep it longer than detecting and recovering from a lost silo takes, or recoverable calls
     /// fail; and short enough to expose a stuck store.
     /// </summary>
-    [Description("timeout for a grain call")]
+    [Description("timeout for a grain call; default: the application's in Orleans")]
     public TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
@@ -65,12 +65,15 @@ public sealed class SiloOptions
     [Description("timeout for a graceful shutdown; 2 min with Sharing:Default=Strong")]
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The cluster id of a site for which none is set. Gateways derive the same.</summary>
+    internal string ClusterOf(string serviceId) => $"{serviceId}-{Site}";
+
     /// <summary>Fills in the defaults that can be derived.</summary>
     internal void FillIn()
     {
         SiloPort ??= 11111;
         GatewayPort ??= 30000;
         if (Name.Length == 0) Name = $"{Environment.MachineName.ToLowerInvariant()}-{SiloPort}";
-        if (ClusterId.Length == 0) ClusterId = $"{ServiceId}-{Site}";
+        if (ClusterId.Length == 0) ClusterId = ClusterOf(ServiceId);
     }
 }

@@ -13,16 +13,18 @@ namespace ActiveActive.Silo;
 /// <param name="key">The key for dashboard and faults; null blocks them.</param>
 /// <param name="more">Further pages of the host that require the key.</param>
 /// <param name="starting">Has the port until now.</param>
-internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnumerable<OperatorsPage> more, StartingProbes starting)
-    : IStartupFilter
+/// <param name="servesHost">Whether the host's endpoints are served here too. An application's are not.</param>
+internal sealed class SiloPages(
+    SiloSettings settings, OperationsKey? key, IEnumerable<OperatorsPage> more, StartingProbes starting, bool servesHost) : IStartupFilter
 {
     private static readonly object Mark = new();
 
     public static void AddTo(SiloHostBuilder builder, SiloSettings settings, OperationsKey? key)
     {
         var services = builder.Services;
+        var servesHost = builder.ServesOnlyOperators;
         services.AddSingleton(provider => new SiloPages(
-            settings, key, provider.GetServices<OperatorsPage>(), provider.GetRequiredService<StartingProbes>()));
+            settings, key, provider.GetServices<OperatorsPage>(), provider.GetRequiredService<StartingProbes>(), servesHost));
         if (!builder.SharesServer)
         {
             PagesServer.AddTo(services);
@@ -63,7 +65,7 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
     {
         app.Use(application =>
         {
-            var served = Build(app.ApplicationServices, application);
+            var served = Build(app.ApplicationServices, servesHost ? application : null);
             return context => IsOurs(context) ? served(context) : application(context);
         });
         next(app);
@@ -71,12 +73,13 @@ internal sealed class SiloPages(SiloSettings settings, OperationsKey? key, IEnum
     };
 
     /// <param name="services">The application's.</param>
-    /// <param name="application">Answers what is none of these pages.</param>
-    public RequestDelegate Build(IServiceProvider services, RequestDelegate application)
+    /// <param name="others">Answers what is none of these pages; null for 404.</param>
+    public RequestDelegate Build(IServiceProvider services, RequestDelegate? others = null)
     {
+        others ??= Results.NotFound().ExecuteAsync;
         var pages = new ApplicationBuilder(services);
         pages.UseRouting();
-        pages.Use(page => context => context.GetEndpoint() is null ? application(context) : UntracedRequests.ServeAsync(context, page));
+        pages.Use(page => context => context.GetEndpoint() is null ? others(context) : UntracedRequests.ServeAsync(context, page));
         pages.UseOperationsKey(key);
         pages.UseEndpoints(Map);
         return pages.Build();

@@ -45,6 +45,12 @@ public sealed record SiloSettings(
     /// <summary>The site's in-process infrastructure; null if it is reached through the settings.</summary>
     internal InMemorySite? Memory { get; init; }
 
+    /// <summary>Whether the application has no settings of a site, and runs as a <see cref="LoneSite"/>.</summary>
+    internal bool IsSiteless { get; init; }
+
+    /// <summary>The settings as they were written, without defaults.</summary>
+    internal IConfiguration Given { get; init; } = new ConfigurationBuilder().Build();
+
     /// <summary>Whether a test cluster has chosen its addresses. They may be those of a transport in memory, with no socket.</summary>
     internal bool HasOwnTransport { get; init; }
 
@@ -122,7 +128,9 @@ public sealed record SiloSettings(
     /// <param name="application">The application's configuration.</param>
     /// <param name="memory">Replaces the servers they would name; null for none.</param>
     /// <param name="mayHaveMembers">Whether the application may still configure its own membership provider.</param>
-    internal static SiloSettings Read(IConfiguration application, InMemorySite? memory, bool mayHaveMembers = false)
+    /// <param name="defersRefusals">Whether <see cref="SiloSecurity.Refusals"/> are left to the <see cref="StartCheck"/>.</param>
+    internal static SiloSettings Read(
+        IConfiguration application, InMemorySite? memory, bool mayHaveMembers = false, bool defersRefusals = false)
     {
         var problems = new ConfigurationProblems();
         var configuration = new SettingsView(application, problems);
@@ -177,14 +185,18 @@ public sealed record SiloSettings(
             WebKeys = webKeys,
             Peers = memory?.Others ?? [.. link.Peers.Keys.Select(SiteId.Parse)],
             Memory = memory,
+            Given = configuration,
         };
         far.Validate(settings, problems);
         StrongSectionValidator.ValidateHomeSite(settings, problems);
         problems.ThrowIfAny();
         var security = SiloSecurity.Read(settings, tls, problems);
-        problems.ThrowIfAny();
-        return settings with { Security = security };
+        if (!defersRefusals) problems.ThrowIfAny();
+        return settings with { Security = security with { Refusals = problems.All } };
     }
+
+    /// <summary>Whether a setting has a value, rather than its default.</summary>
+    internal bool IsGiven(string key) => !string.IsNullOrWhiteSpace(Given[key]);
 
     /// <summary>Fits unset timeouts to the others. All grains of an unchanged application may save at a stop.</summary>
     private static void FillInTimeouts(

@@ -27,9 +27,10 @@ internal static class SiloSetup
                 "Silo:OperationsKeyFile", settings.Silo.OperationsKeyFile, key, IPAddress.IsLoopback(settings.OperationsAddress));
         settings.Security.AddTo(services);
         var hostOfOrleans = services.FirstOrDefault(IsHostOfOrleans);
-        services.Configure<HostOptions>(o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
+        services.Apply<HostOptions>(settings.IsGiven("Silo:ShutdownTimeout"), o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
         services.AddSingleton(time);
-        services.AddSingleton(settings).AddSingleton<UnfinishedWork>();
+        services.AddSingleton<UnfinishedWork>();
+        StartCheck.AddTo(services);
         services.AddSingleton<ISiteIdentity>(new SiteIdentity(settings.Site));
         services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
         services.AddArbiter(settings.Arbiter, settings.Memory, settings.FarSite);
@@ -72,6 +73,11 @@ internal static class SiloSetup
         StrongTransactionAgent.Install(builder.Services); // an application that had transactions before says UseTransactions()
     }
 
+    /// <summary>Applies a setting of ours to options of Orleans or the host. A default goes first, so the application wins.</summary>
+    private static void Apply<TOptions>(this IServiceCollection services, bool isGiven, Action<TOptions> set) where TOptions : class =>
+        services.Insert(
+            isGiven ? services.Count : 0, ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(new ConfigureOptions<TOptions>(set)));
+
     /// <summary>Adapts what has been registered with Orleans so far. Safe to call again.</summary>
     private static void Cover(IServiceCollection services)
     {
@@ -108,11 +114,12 @@ internal static class SiloSetup
         builder.Services.AddSiteLink(section, link =>
         {
             (link.Site, link.Name) = (settings.Silo.Site, settings.Silo.Name);
-            link.ServiceId = ReplicatedKeys.Qualify(settings.Silo.ServiceId, settings.Replication.Partitions);
             (link.FaultsEnabled, link.Distance) = (settings.Faults.Enabled, settings.Faults.LinkDelay);
             // If all silos of this site stop, a peer finds no other and stays until disconnected. Leave time for the rest of shutdown.
             if (string.IsNullOrWhiteSpace(section[nameof(link.DrainTimeout)])) link.DrainTimeout = settings.Silo.ShutdownTimeout / 5;
         });
+        builder.Services.AddOptions<SiteLinkOptions>().Configure<SiloSettings>(
+            (link, settled) => link.ServiceId = ReplicatedKeys.Qualify(settled.Silo.ServiceId, settled.Replication.Partitions));
     }
 
     /// <summary>Replaces the real link, with its listener and certificates.</summary>
@@ -146,13 +153,14 @@ internal static class SiloSetup
     private static void Configure(ISiloBuilder silo, SiloSettings settings, ISiloPackage[] packages)
     {
         var options = settings.Silo;
-        silo.Configure<ClusterOptions>(o => (o.ServiceId, o.ClusterId) = (options.ServiceId, options.ClusterId));
+        ServiceIdChoice.AddTo(silo.Services, settings);
         silo.Configure<Orleans.Configuration.SiloOptions>(o => o.SiloName = options.Name);
         if (!settings.HasOwnTransport) UseSockets(silo, settings);
-        silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = options.RememberedPlaces);
-        silo.Configure<SiloMessagingOptions>(o => o.ResponseTimeout = o.SystemResponseTimeout = options.ResponseTimeout);
+        silo.Services.Apply<GrainDirectoryOptions>(settings.IsGiven("Silo:RememberedPlaces"), o => o.CacheSize = options.RememberedPlaces);
+        silo.Services.Apply<SiloMessagingOptions>(
+            settings.IsGiven("Silo:ResponseTimeout"), o => o.ResponseTimeout = o.SystemResponseTimeout = options.ResponseTimeout);
         // Gateways probe their connections through 32 stateless Orleans grains; by default each checks for idle workers twice a second.
-        silo.Configure<StatelessWorkerOptions>(o => o.IdleWorkersInspectionPeriod = TimeSpan.FromSeconds(10));
+        silo.Services.Apply<StatelessWorkerOptions>(isGiven: false, o => o.IdleWorkersInspectionPeriod = TimeSpan.FromSeconds(10));
         silo.UseSiteMembership(settings.Membership, settings.Memory);
         InstallationGuard.AddTo(silo.Services, settings);
         silo.AddSiteStore(settings.Store).AddStateClasses(settings.Store);

@@ -32,7 +32,8 @@ public sealed class StandaloneSilo : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(configure);
         var builder = HostProgram.CreateBuilder(args);
         var settings = SiloSettings.Read(builder.Configuration);
-        var key = SiloHostBuilder.Of(builder).AddSilo(settings, time ?? TimeProvider.System);
+        var host = SiloHostBuilder.Of(builder) with { ServesOnlyOperators = true };
+        var key = host.AddSilo(settings, time ?? TimeProvider.System);
         StartupTasks.Watch(builder.Services, () => configure(builder, settings));
 
         var app = builder.Build();

@@ -26,7 +26,10 @@ internal static class StartFailure
                 Keys, operationsUrl, $"{error.Message}: not an address this process may listen on.");
         if (causes.OfType<OrleansConfigurationException>().FirstOrDefault() is { } refused)
             return new ConfigurationException(
-                [new ConfigurationProblem("configuration", null, InOurWords(refused.Message)) { IsKeyWrong = true }]);
+            [
+                .. InOurWords(refused.Message).Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries)
+                    .Select(line => new ConfigurationProblem("configuration", null, line) { IsKeyWrong = true }),
+            ]);
         if (causes.OfType<StrongStateSetupException>().FirstOrDefault() is { } grain)
             return new ConfigurationException([new ConfigurationProblem("grain", null, grain.Message) { IsKeyWrong = true }]);
         // The store, the database or the arbiter failed during start-up; a restart may succeed.

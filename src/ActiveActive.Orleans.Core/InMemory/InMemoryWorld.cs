@@ -120,7 +120,6 @@ internal sealed class InMemorySite(InMemoryWorld world, SiteId site, int hubPart
     {
         silo.Site = site.Value;
         if (silo.Name.Length == 0) silo.Name = $"{site}-1";
-        if (silo.ClusterId.Length == 0) silo.ClusterId = $"{silo.ServiceId}-{site}";
         silo.SiloPort ??= world.Ports.Take();
         silo.GatewayPort ??= world.Ports.Take();
         var reach = ReachStore(store.CommandTimeout);

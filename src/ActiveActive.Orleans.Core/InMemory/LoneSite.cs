@@ -1,11 +1,13 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.SiteLink;
+using Orleans.Storage;
 
 namespace ActiveActive.Silo.InMemory;
 
 /// <summary>
-/// The default for an application without site settings: a single site in memory. Once any site setting is given, a missing one is an
-/// error.
+/// An application without site settings, in development: a single site whose own stores are in memory. Once any site setting is given,
+/// a missing one is an error.
 /// </summary>
 internal sealed partial class LoneSite(InMemoryWorld world, SiloSettings settings, ILogger<LoneSite> logger) : IHostedLifecycleService
 {
@@ -31,6 +33,7 @@ internal sealed partial class LoneSite(InMemoryWorld world, SiloSettings setting
         // Use a factory: the container disposes only what it creates.
         services.AddSingleton(_ => world);
         services.AddHostedService<LoneSite>();
+        services.AddOptions<SharingOptions>().PostConfigure<IHostEnvironment, Registrations>(KeepOwnProviders);
         return world.Sites[Id];
     }
 
@@ -50,8 +53,20 @@ internal sealed partial class LoneSite(InMemoryWorld world, SiloSettings setting
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>Strong state in memory would forget what the application's providers keep. A check reports on two sites.</summary>
+    private static void KeepOwnProviders(SharingOptions sharing, IHostEnvironment environment, Registrations registered)
+    {
+        if (!environment.IsDevelopment() || CheckHook.IsChecking) return;
+        sharing.UsesOwnProviders = true;
+        var databases = registered.Storage.Where(provider => IsDatabase(provider.Value)).Select(provider => provider.Key);
+        foreach (var name in databases.Union(registered.TransactionalStorage)) sharing.KeepProviders.Add(name);
+    }
+
+    private static bool IsDatabase(Type? provider) =>
+        provider is not null && provider != typeof(StrongGrainStorage) && !provider.IsAssignableTo(typeof(MemoryGrainStorage));
+
     [LoggerMessage(1, LogLevel.Warning,
-        "No site is configured: running as the single site {Site}, with all state in memory until the process exits. Set Silo:Site and "
-        + "configure storage (docs/reference/configuration.md)")]
+        "No site is configured: running as the single site {Site}, on the application's own providers. What has no provider, such as "
+        + "[StrongState] and [ReplicatedState], is in memory until the process exits")]
     private partial void LogInMemory(SiteId site);
 }

@@ -13,7 +13,7 @@ internal sealed class GuardedStore(SiloSettings settings, SiteConnections connec
 
     public int Number => number;
 
-    public StoreClaim Claim { get; } = options.Claim ?? new(settings.Silo.ServiceId, settings.Site, number);
+    public StoreClaim Claim { get; init; } = options.Claim ?? new(settings.Silo.ServiceId, settings.Site, number);
 
     public string Name => Claim.Label.Name!;
 
@@ -25,7 +25,8 @@ internal sealed class GuardedStore(SiloSettings settings, SiteConnections connec
             var data = await ConnectAsync(onlyReads: true, cancellationToken);
             await using var session = data.Session;
             var label = (await LayoutNotes.ReadAsync(data, cancellationToken)).Label;
-            var look = new Look(label, Mark: "", (await data.ReadUseAsync(cancellationToken)).Restoring);
+            var use = await data.ReadUseAsync(cancellationToken);
+            var look = new Look(label, Mark: "", use.Restoring, use.IsUsed);
             if (settings.Arbiter.Kind.Length == 0) return look;
             var reach = Reach(onlyReads: true);
             await using var strong = await IStrongStoreProvider.Of(reach).InspectAsync(reach, Claim.ServiceId, false, cancellationToken);
@@ -33,7 +34,7 @@ internal sealed class GuardedStore(SiloSettings settings, SiteConnections connec
         }
         catch (Exception error) when (error is EmptyStoreException or NotSupportedException)
         {
-            return new(StoreLabel.None, Mark: "", Restoring: "");
+            return new(StoreLabel.None, Mark: "", Restoring: "", IsUsed: false);
         }
     }
 
@@ -65,5 +66,6 @@ internal sealed class GuardedStore(SiloSettings settings, SiteConnections connec
     /// <param name="Label">What the store says of itself.</param>
     /// <param name="Mark">Its incarnation of strong state; empty if it has none, or there is no arbiter.</param>
     /// <param name="Restoring">The restore or the move that has closed it; empty for none.</param>
-    public sealed record Look(StoreLabel Label, string Mark, string Restoring);
+    /// <param name="IsUsed">Whether it has an incarnation of replicated state.</param>
+    public sealed record Look(StoreLabel Label, string Mark, string Restoring, bool IsUsed);
 }

@@ -57,9 +57,24 @@ internal sealed partial class MembershipSchema(
         }
     }
 
+    /// <summary>Whether a silo has ever begun to join a cluster of this id. Call it after <see cref="ApplyAsync"/>.</summary>
+    public async Task<bool> HasClusterAsync(string cluster, CancellationToken cancellationToken)
+    {
+        await using var connection = Connect();
+        await connection.OpenAsync(cancellationToken);
+        await using var command = Command(connection, "SELECT 1 FROM OrleansMembershipVersionTable WHERE DeploymentId = @cluster;");
+        var parameter = command.CreateParameter();
+        parameter.ParameterName = "cluster";
+        parameter.Value = cluster;
+        command.Parameters.Add(parameter);
+        return await command.ExecuteScalarAsync(cancellationToken) is not null;
+    }
+
+    private DbConnection Connect() => orleans?.Value.DataSource?.CreateConnection() ?? dialect.Connect();
+
     private async Task ApplyOnceAsync(CancellationToken cancellationToken)
     {
-        await using var connection = orleans?.Value.DataSource?.CreateConnection() ?? dialect.Connect();
+        await using var connection = Connect();
         await PrepareFileAsync(connection, cancellationToken);
         await ExecuteAsync(connection, dialect.BeginExclusive, cancellationToken);
         // Check first instead of using IF NOT EXISTS, which fails for a user who may not create tables even if they already exist.

@@ -22,18 +22,18 @@ internal static class ReplicationHosting
         var keys = settings.Memory?.World.Keys ?? ReadKeys(section);
         var reach = settings.Memory is { } memory ? memory.Reach : Reach(section);
         var peers = settings.Memory?.Others ?? [.. section.Hubs.Keys.Select(SiteId.Parse).Where(site => site != settings.Site)];
-        silo.Services.AddOptions<ReplicationOptions>().PostConfigure<SiteConnections>((options, connections) =>
+        silo.Services.AddOptions<ReplicationOptions>().PostConfigure<SiloSettings, SiteConnections>((options, settled, connections) =>
         {
+            options.Store.ServiceId = settled.Silo.ServiceId;
             options.Hub += hub => connections.Configure(settings.Site, hub);
             foreach (var peer in peers) options.Peers[peer] += hub => connections.Configure(peer, hub);
         });
         return silo.UseReplicatedState(peers, options =>
         {
-            options.Store.ServiceId = settings.Silo.ServiceId;
             options.Store.Partitions = section.Partitions;
             options.Store.Connection.ConnectionString = settings.Store.ConnectionString;
             options.Store.Connection.CallTimeout = settings.Store.CommandTimeout;
-            // Anything weaker loses acknowledged writes if its process dies. Risk from power loss gets a start-up warning.
+            // Anything weaker loses acknowledged writes if its process dies. Risk from power loss must be declared.
             options.Store.Connection.Needed = StoreDurability.ProcessDeath;
             options.Store.MaxDirtyGrains = section.MaxDirtyGrains;
             options.Store.MaxParked = section.MaxParked;

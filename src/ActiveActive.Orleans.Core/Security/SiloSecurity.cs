@@ -16,6 +16,9 @@ namespace ActiveActive.Silo;
 internal sealed record SiloSecurity(
     WatchedFiles<TlsCredentials>? Own, WatchedFiles<TlsCredentials>? Arbiter, IReadOnlyList<ConfigurationProblem> Warnings)
 {
+    /// <summary>Why the silo must not start. <see cref="StartCheck"/> lists these together with what it finds in the code.</summary>
+    public IReadOnlyList<ConfigurationProblem> Refusals { get; init; } = [];
+
     /// <summary>Checks otherwise valid settings against the plain-text rule.</summary>
     public static SiloSecurity Read(SiloSettings settings, TlsSettings tls, ConfigurationProblems problems)
     {

@@ -35,23 +35,25 @@ internal static class ShardHosting
         });
         services.AddSingleton(provider => new ShardedStrongStore(
             shards.ToDictionary(shard => shard.Number, shard => DurableStrongStore.Open(
-                shard.Reach(provider, StoreDurability.PowerLoss), settings.Silo.ServiceId, settings.Site, settings.Strong.Groups,
+                shard.Reach(provider, StoreDurability.PowerLoss), ServiceIdOf(provider), settings.Site, settings.Strong.Groups,
                 provider.GetRequiredService<IArbiter>(), shard.Logger(provider), shard.Number)),
             provider.GetRequiredService<SiteLayout>()));
         services.AddSingleton<IStrongStore>(provider => provider.GetRequiredService<ShardedStrongStore>());
-        foreach (var shard in shards.Skip(1)) AddViews(services, shard, settings.Silo.ServiceId);
+        foreach (var shard in shards.Skip(1)) AddViews(services, shard);
         services.AddSingleton<IGrainPropertiesProvider>(new StoresProperty([.. shards.Select(shard => shard.Number)]));
         services.AddSingleton<GroupTransfer>().AddSingleton<SiteSilos>().AddSingleton<StoreSpreader>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LayoutUpkeep>();
         services.AddSingleton<IConcernSource, ShardConcerns>();
     }
 
-    private static void AddViews(IServiceCollection services, Shard shard, string serviceId)
+    private static string ServiceIdOf(IServiceProvider services) => services.GetRequiredService<SiloSettings>().Silo.ServiceId;
+
+    private static void AddViews(IServiceCollection services, Shard shard)
     {
         if (shard.Options.Provider is not IViewStoreProvider views) return;
         var patient = shard with { CallTimeout = shard.CallTimeout * ProvidedStore.ViewPatience };
         services.AddKeyedSingleton(shard.Number, (provider, _) =>
-            views.OpenViews(patient.Reach(provider, StoreDurability.ProcessDeath), serviceId, shard.Logger(provider)));
+            views.OpenViews(patient.Reach(provider, StoreDurability.ProcessDeath), ServiceIdOf(provider), shard.Logger(provider)));
     }
 
     private sealed record Shard(int Number, string Key, StoreOptions Options, TimeSpan CallTimeout, Func<string>? Password)

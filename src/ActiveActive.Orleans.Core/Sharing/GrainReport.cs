@@ -9,7 +9,7 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
 {
     private const string EventSourcing = "Orleans.EventSourcing";
 
-    private readonly bool _isMeantLocal = GrainSharing.IsMeantLocal(grain, options);
+    private readonly bool _isMeantLocal = sharing.Activations == GrainActivations.SiteLocal || GrainSharing.IsMeantLocal(grain, options);
 
     /// <summary>Its states in providers, with the log of a journaled grain.</summary>
     public IReadOnlyList<DeclaredState> States =>
@@ -67,8 +67,8 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
     {
         if (IsSplit)
             yield return "Each site has its own grain for a key, and does not see the other's fields or writes. Share it with "
-                + "[GlobalSingleInstance] or Sharing:Default=Strong. If this is intended, mark it [SiteLocal] or add it to "
-                + "Sharing:SiteLocal.";
+                + "Sharing:Default=Strong or [GlobalSingleInstance]. If this is intended, set Sharing:Default=SiteLocal, mark it "
+                + "[SiteLocal] or add it to Sharing:SiteLocal.";
         else if (!_isMeantLocal && States.Where(s => !s.IsSiteLocal && !IsStrong(s) && !IsKept(s)).ToArray() is [_, ..] unshared)
             yield return $"Each site has its own {Quote(unshared.Select(state => state.Name))}, and does not see the other's writes. "
                 + $"{HowToShare(unshared)} If this is intended, mark the parameter [SiteLocal] or add the class to Sharing:SiteLocal.";

@@ -42,7 +42,8 @@ public static class SharingHostingExtensions
         silo.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SharingOptions>>(
             new ConfigureOptions<SharingOptions>(options =>
             {
-                (options.Default, options.Import) = (section.Default, section.Import);
+                options.ChosenDefault = section.ChosenDefault;
+                options.ChosenImport = section.ChosenImport;
                 options.ImportStatesPerSecond = section.ImportStatesPerSecond;
                 foreach (var name in section.Strong) options.Strong.Add(name);
                 foreach (var name in section.SiteLocal) options.SiteLocal.Add(name);

@@ -10,7 +10,7 @@ namespace ActiveActive.Silo;
 
 /// <summary>
 /// Says how each part of an application is shared between the sites, and warns of what is per site without saying so. That would go
-/// unnoticed otherwise: each site answers from its own copy. It needs no running silo.
+/// unnoticed otherwise, since each site answers from its own copy, so <see cref="StartCheck"/> refuses it. It needs no running silo.
 /// </summary>
 internal sealed partial class SharingReport(
     SharedGrains grains, Registrations registered, SharedStreams streams, SiloSettings settings, IServiceProvider services,
@@ -20,19 +20,21 @@ internal sealed partial class SharingReport(
 
     private const string MissedEvents = "Events do not cross the sites or follow a shared grain, so a subscriber can miss them.";
 
+    /// <summary>The entries, as if there were two sites.</summary>
+    public IReadOnlyList<SharingEntry> Entries => field ??= Read();
+
     private SharingOptions Options => grains.Options;
 
-    /// <summary>Logs a line for each entry. With a single site, none is a warning.</summary>
+    /// <summary>Logs a line for each entry. Only a test cluster starts with warnings.</summary>
     public void Log()
     {
         if (!logger.IsEnabled(LogLevel.Warning)) return;
-        foreach (var (kind, name, how, warning) in Read())
-            if (warning is not null && settings.HasOtherSites) LogWarning(logger, kind, name, how, warning);
+        foreach (var (kind, name, how, warning) in Entries)
+            if (warning is not null) LogWarning(logger, kind, name, how, warning);
             else LogEntry(logger, kind, name, how);
     }
 
-    /// <summary>The entries, as if there were two sites.</summary>
-    public IReadOnlyList<SharingEntry> Read()
+    private SharingEntry[] Read()
     {
         GrainReport[] classes = [.. grains.Classes.Select(grain => new GrainReport(grain, grains.Of(grain), Options, registered))];
         var named = classes.SelectMany(grain => grain.States).Select(state => state.Provider).Append(DeclaredState.ProviderOf(null));

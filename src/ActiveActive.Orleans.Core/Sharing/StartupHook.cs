@@ -18,17 +18,16 @@ internal static class StartupHook
 
     private static object FactsOf(IServiceProvider services)
     {
-        var (settings, configuration) = (services.GetRequiredService<SiloSettings>(), services.GetRequiredService<IConfiguration>());
+        var settings = services.GetRequiredService<SiloSettings>();
         var cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value;
-        var isNamed = !string.IsNullOrWhiteSpace(new SettingsView(configuration)["Silo:ServiceId"]);
         var replicates = services.GetRequiredService<SharedGrains>().Classes.Any(grain => ReplicatedParameters.Of(grain).Any());
         return new
         {
-            ServiceId = isNamed ? settings.Silo.ServiceId : null,
+            settings.Silo.ServiceId,
             settings.Strong.Groups,
             NeedsHub = settings.Replication.Enabled && (replicates || settings.Streams.Hub.Length > 0),
             UsesEventHubs = settings.Streams.Hub.Length > 0,
-            OverridesCluster = (cluster.ServiceId, cluster.ClusterId) != (settings.Silo.ServiceId, settings.Silo.ClusterId),
+            OverridesCluster = cluster.ClusterId != settings.Silo.ClusterId,
             HasConnections = WebStateReport.HasConnections(services),
             IsWorker = !services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IServer)),
         };
@@ -39,8 +38,10 @@ internal static class StartupHook
         try
         {
             if (services.GetService<SharingReport>() is not { } report) return null;
-            ActivatorUtilities.CreateInstance<SharingCheck>(services).ValidateConfiguration();
-            var result = CheckResult.Of([.. report.Read().Select(entry => (entry.Kind, entry.Name, entry.How, entry.Warning))]);
+            var start = services.GetRequiredService<StartCheck>();
+            if (start.FindErrors().ToArray() is [_, ..] errors)
+                return CheckResult.Failure(string.Join(Environment.NewLine, errors.Concat(start.FindWarnings())));
+            var result = CheckResult.Of([.. report.Entries.Select(entry => (entry.Kind, entry.Name, entry.How, entry.Warning))]);
             return result with { Facts = () => FactsOf(services) };
         }
         catch (Exception error) when (error is OrleansConfigurationException or StrongStateSetupException)

@@ -45,12 +45,12 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
     {
         Type[] hidden = [.. users.Where(grain => grain.ContainsGenericParameters).Union(grains.Classes.Where(MakesSharedStates))
             .Union(users.Where(HasSqlNamesake))];
-        if (grains.Options.Import != SharingImport.AnySite || (IsListed && hidden is [])) return null;
+        if (grains.Options.ChosenImport is not null || (IsListed && hidden is [])) return null;
         var why = IsListed ? $"The rows of {NamesOf(hidden)} cannot be listed"
             : StoredKeys.LacksPackage(provider) ? $"Its rows cannot be listed without the package {Packages.Import}"
             : "Its rows cannot be listed";
         return $"{why}, so unless the sites prove to have one database, new grains are refused while a site is lost. Set "
-            + "Sharing:Import=OwnSite if each site reaches all old data, or None if there is none.";
+            + "Sharing:Import=OwnSite if each site reaches all old data, None if there is none, or AnySite to accept this.";
     }
 
     private static string NamesOf(Type[] classes) => string.Join(", ", classes.Select(grain => grain.Name).Order(StringComparer.Ordinal));

@@ -13,6 +13,10 @@ internal sealed class SharedStreams(StandInQueues registered, SharedGrains grain
 
     public IReadOnlySet<string> Names => field ??= registered.Factories.Keys.Where(IsShared).ToHashSet();
 
+    /// <summary>Whether the application's own storage has the subscriptions, which strong state in memory would forget.</summary>
+    private bool KeepsSubscriptions =>
+        grains.Options.UsesOwnProviders && grains.Options.KeepProviders.Contains(ProviderConstants.DEFAULT_PUBSUB_PROVIDER_NAME);
+
     /// <summary>Whether the settings ask to share a stream provider or a broadcast channel.</summary>
     /// <param name="options">The settings.</param>
     /// <param name="setting">Its name there.</param>
@@ -39,8 +43,8 @@ internal sealed class SharedStreams(StandInQueues registered, SharedGrains grain
     public SharedProvider? Find(string name) => Names.Contains(name) ? _providers.GetOrAdd(name, Make) : null;
 
     /// <summary>A world in memory has no Event Hubs to carry the events of <c>Streams:Hub</c> to the other site.</summary>
-    private bool IsShared(string name) =>
-        settings.Arbiter.Kind.Length > 0 && (IsWanted(name) || (settings.Memory is not null && settings.StreamProviders.Contains(name)));
+    private bool IsShared(string name) => settings.Arbiter.Kind.Length > 0 && !KeepsSubscriptions
+        && (IsWanted(name) || (settings.Memory is not null && settings.StreamProviders.Contains(name)));
 
     private SharedProvider Make(string name) => KindOf(name)!.Value is var kind && kind == QueueKind.Memory
         ? new(name, kind, registered.Factories[name].GenericTypeArguments[0], services)

@@ -12,7 +12,7 @@ public sealed class StoreClaim
     internal StoreClaim(string serviceId, SiteId site, int number) =>
         (ServiceId, Label) = (serviceId, new(StoreLabel.NameOf(site, number), Installation: null));
 
-    internal string ServiceId { get; }
+    internal string ServiceId { get; set; }
 
     /// <summary>Gains its installation once the arbiter or the store has named it.</summary>
     internal StoreLabel Label { get; set; }

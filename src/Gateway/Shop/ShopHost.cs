@@ -11,7 +11,8 @@ internal static class ShopHost
     /// <inheritdoc cref="GatewayHost.Build"/>
     public static GatewayHost Build(string[] args, Action<SiteId, IClientBuilder>? connect = null)
     {
-        var host = GatewayHost.Build(args, AddShop, connect);
+        // Under Orleans' key, so that Gateway:ServiceId replaces it.
+        var host = GatewayHost.Build(["--Orleans:ServiceId=shop", .. args], AddShop, connect);
         var services = host.Public.Services;
         if (services.GetService<ShopAccess>() is not { } access) return host;
         host.Public.MapFrontPage(services.GetRequiredService<IMultiClusterClient>().HomeSite);

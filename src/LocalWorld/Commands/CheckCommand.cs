@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Text.Json;
 using System.Text.RegularExpressions;
+using ActiveActive.LocalWorld.Deploying;
 using ActiveActive.LocalWorld.Processes;
 
 namespace ActiveActive.LocalWorld.Commands;
@@ -32,7 +34,7 @@ internal static partial class CheckCommand
         var command = new Command(
             "check",
             "Say how an application's grains and providers would be shared between two sites. Runs its code up to Build(), and starts no "
-            + "silo. Exit code 0: no warnings; 2: warnings; 1: it could not be checked.")
+            + "silo. Exit code 0: no warnings; 2: warnings, which stop a start; 1: it could not be checked.")
         { program, settings, environment, timeout };
         command.SetAction(async (parsed, _) =>
         {
@@ -52,6 +54,24 @@ internal static partial class CheckCommand
     public static async Task<(string Text, int Code)> CheckAsync(string path, string[] settings, string? environment, TimeSpan timeout) =>
         (ProblemOfSettings(settings) ?? ProblemOfProgram(path)) is { } problem ? (problem, Failed)
             : await RunAsync(Describe(Path.GetFullPath(path), settings, environment), timeout);
+
+    /// <summary>Checks a program without its site's settings, and also returns the facts about it; null if it has told none.</summary>
+    public static async Task<(string Report, int Code, ApplicationFacts? Facts)> ExamineAsync(
+        string path, string[] settings, string? environment, TimeSpan timeout)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            var (report, code) = await CheckAsync(path, [.. settings, $"ACTIVEACTIVE_FACTS_FILE={file}"], environment, timeout);
+            var facts = await File.ReadAllTextAsync(file);
+            if (facts.Length == 0) return (report, code, null);
+            return (report, code, JsonSerializer.Deserialize<ApplicationFacts>(facts, JsonSerializerOptions.Web));
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
 
     private static string? ProblemOfSettings(string[] settings) =>
         settings.FirstOrDefault(setting => setting.IndexOf('=') < 1 || setting.StartsWith('-')) is { } wrong

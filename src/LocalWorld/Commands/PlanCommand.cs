@@ -29,8 +29,7 @@ internal static class PlanCommand
     {
         var data = new Option<string>("--data") { Description = "Folder of the world's data.", Required = true };
         var silos = new Option<int>("--silos") { Description = "Silos of each site.", Required = true };
-        var service = new Option<string>("--service-id")
-        { Description = "Service id of the application.", DefaultValueFactory = _ => new WorldOptions().ServiceId };
+        var service = new Option<string>("--service-id") { Description = "Service id of the application." };
         var (store, hub, sites) = (StoreKinds.Option(), HubKinds.Option(), SitesOption.Create());
         var command = new Command("plan", "Print what runs in a world, and hold its folder until the input ends.")
         { data, silos, service, store, hub, sites };
@@ -40,7 +39,7 @@ internal static class PlanCommand
             var (folder, number) = (parsed.GetRequiredValue(data), parsed.GetRequiredValue(silos));
             var options = new WorldOptions
             {
-                Data = folder, Silos = number, ServiceId = parsed.GetRequiredValue(service), FolderPatience = Patience,
+                Data = folder, Silos = number, ServiceId = parsed.GetValue(service) ?? "", FolderPatience = Patience,
                 Hub = parsed.GetValue(hub) ?? "",
             };
             return RunAsync(

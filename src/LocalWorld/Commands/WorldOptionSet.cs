@@ -31,8 +31,7 @@ internal sealed class WorldOptionSet
     { Description = "The silo to run (Silo.dll). Default: the one built with this program." };
     private readonly Option<string> _serviceId = new("--service-id")
     {
-        HelpName = "ID", Description = "Service id of the application. An existing application needs its former id to find its data.",
-        DefaultValueFactory = _ => new WorldOptions().ServiceId,
+        HelpName = "ID", Description = "Service id of the application. Default: that of the world's data, or else the silo program's.",
     };
 
     private readonly Option<bool> _ownSilos = new("--own-silos")
@@ -136,7 +135,7 @@ internal sealed class WorldOptionSet
         SiloSettings = Settings(parsed.GetValue(_siloSettings)),
         GatewaySettings = Settings(parsed.GetValue(_gatewaySettings)),
         SiloProgram = parsed.GetValue(_silo),
-        ServiceId = parsed.GetValue(_serviceId)!,
+        ServiceId = parsed.GetValue(_serviceId) ?? "",
         OwnSilos = parsed.GetValue(_ownSilos),
         GatewayProgram = parsed.GetValue(_gateway),
         HubProgram = parsed.GetValue(_hub),

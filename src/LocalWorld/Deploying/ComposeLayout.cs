@@ -15,7 +15,7 @@ internal sealed class ComposeLayout(DeploymentPlan deployment, string? host)
 {
     private readonly DeploymentChoices _choices = deployment.Choices;
     private readonly SiteLayout _layout = deployment.Layout();
-    private readonly string _serviceId = ComposeDocument.Literal(deployment.Application.ServiceId!);
+    private readonly string _serviceId = ComposeDocument.Literal(deployment.Application.ServiceId);
     private readonly HashSet<string> _built = [];
 
     private readonly ComposeDocument _file = new(

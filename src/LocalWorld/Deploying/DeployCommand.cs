@@ -96,7 +96,7 @@ internal sealed class DeployCommand
     private static IEnumerable<string> Summary(DeploymentPlan deployment, string folder)
     {
         var (choices, (gateways, consoles)) = (deployment.Choices, DeploymentFiles.AddressesOf(deployment));
-        yield return $"wrote {folder} for service {DeploymentPlan.Quote(deployment.Application.ServiceId!)}, release {deployment.Tag}";
+        yield return $"wrote {folder} for service {DeploymentPlan.Quote(deployment.Application.ServiceId)}, release {deployment.Tag}";
         yield return $"  each site   {choices.Silos} silos{(deployment.FrontProgram is null ? "" : ", the front end")}, a gateway, "
             + $"state in {choices.Store}, {(deployment.Hub() is { } hub ? $"hub on {hub}" : "no hub, since no state is replicated")}";
         yield return $"  callers     {string.Join(", ", gateways)}";

@@ -58,12 +58,9 @@ internal sealed partial record DeploymentPlan(
     /// <param name="hasPackage">Whether the published silo has a package of ours.</param>
     public IEnumerable<string> Problems(DeploymentPlan? earlier, Func<string, bool> hasPackage)
     {
-        if (Application.ServiceId is null)
-            yield return "the application names no service id, and all its data is kept under one: set ActiveActive:Silo:ServiceId in "
-                + "appsettings.json. If it has data from plain Orleans, use that ServiceId, which is 'default' unless it was set.";
         if (Application.OverridesCluster)
-            yield return "the application sets Orleans' ClusterOptions itself, which would override those of each site: remove "
-                + "Configure<ClusterOptions> and UseLocalhostClustering, and set ActiveActive:Silo:ServiceId.";
+            yield return "the application sets Orleans' ClusterId itself, which would override that of each site: remove it from "
+                + "Configure<ClusterOptions>, and remove UseLocalhostClustering.";
         if (Application.IsWorker && FrontProgram is null)
             yield return "the silo has no web server, and the gateways need one to forward callers to: name your web application with "
                 + "--front-end, or give the silo one with ConfigureWebHostDefaults.";
@@ -74,8 +71,8 @@ internal sealed partial record DeploymentPlan(
         if (earlier is null) yield break;
 
         const string Anew = "For a new installation, name another folder with --to.";
-        if (Application.ServiceId is not null && Application.ServiceId != earlier.Application.ServiceId)
-            yield return $"the data is kept under the service id {Quote(earlier.Application.ServiceId!)}, and the application now has "
+        if (Application.ServiceId != earlier.Application.ServiceId)
+            yield return $"the data is kept under the service id {Quote(earlier.Application.ServiceId)}, and the application now has "
                 + $"{Quote(Application.ServiceId)}: change it back. {Anew}";
         if (Application.Groups != earlier.Application.Groups)
             yield return $"the installation has {earlier.Application.Groups} groups, and Strong:Groups is now {Application.Groups}: "
@@ -111,12 +108,12 @@ internal sealed partial record DeploymentPlan(
 }
 
 /// <summary>What the start-up hook in the application's copy of our library reports.</summary>
-/// <param name="ServiceId">Null if its settings have none.</param>
+/// <param name="ServiceId">Under which its data is kept.</param>
 /// <param name="Groups">Of strong state.</param>
 /// <param name="NeedsHub">Whether it has replicated state or <paramref name="UsesEventHubs"/>.</param>
 /// <param name="UsesEventHubs">Whether it has <c>Streams:Hub</c>.</param>
-/// <param name="OverridesCluster">Whether its code replaces the service or cluster id of the settings.</param>
-internal sealed record ApplicationFacts(string? ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs, bool OverridesCluster)
+/// <param name="OverridesCluster">Whether its code replaces the cluster id of the settings.</param>
+internal sealed record ApplicationFacts(string ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs, bool OverridesCluster)
 {
     /// <summary>Whether the program that serves its routes has SignalR.</summary>
     public bool HasConnections { get; init; }

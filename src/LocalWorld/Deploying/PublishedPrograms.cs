@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using ActiveActive.LocalWorld.Commands;
 using ActiveActive.LocalWorld.Launch;
 using ActiveActive.LocalWorld.Processes;
@@ -72,7 +71,7 @@ internal sealed class PublishedPrograms : IDisposable
         var (report, code, facts) = await CheckAsync(Silo, program, view);
         if (code == CheckCommand.Failed)
             throw new WorldException($"{program} cannot be checked: {report.TrimEnd()}\n{view.Advice}");
-        return facts is not null ? (facts, WarningsIn(report))
+        return facts is { ServiceId: not null } ? (facts, WarningsIn(report))
             : throw new WorldException($"{program} has an older release of ActiveActive.Orleans than this tool: update the package.");
     }
 
@@ -82,7 +81,7 @@ internal sealed class PublishedPrograms : IDisposable
     {
         var (report, code, facts) = await CheckAsync(Front, program, view);
         if (code != CheckCommand.Failed) return (facts?.HasConnections, WarningsIn(report));
-        await output.WriteLineAsync($"{program} is not checked for sessions and hubs, which its log will name: {report.TrimEnd()}");
+        await output.WriteLineAsync($"{program} is not checked for sessions and hubs, which would stop its start: {report.TrimEnd()}");
         return (HasConnections: null, []);
     }
 
@@ -138,11 +137,7 @@ internal sealed class PublishedPrograms : IDisposable
         using var copy = new PublishedPrograms();
         Copy(Path.Combine(_folder, name), copy._folder);
         view.Adapt(copy._folder);
-        var file = Path.Combine(copy._folder, Path.GetRandomFileName());
-        var (report, code) = await CheckCommand.CheckAsync(
-            Path.Combine(copy._folder, program), [.. view.Settings(), $"ACTIVEACTIVE_FACTS_FILE={file}"], "Production", CheckTimeout);
-        if (!File.Exists(file)) return (report, code, null);
-        return (report, code, JsonSerializer.Deserialize<ApplicationFacts>(await File.ReadAllTextAsync(file), JsonSerializerOptions.Web));
+        return await CheckCommand.ExamineAsync(Path.Combine(copy._folder, program), [.. view.Settings()], "Production", CheckTimeout);
     }
 
     private async Task<string> PublishAsync(string project, string name, CancellationToken stop)

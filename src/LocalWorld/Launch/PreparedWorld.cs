@@ -1,3 +1,4 @@
+using ActiveActive.LocalWorld.Commands;
 using ActiveActive.LocalWorld.Ports;
 using ActiveActive.LocalWorld.Processes;
 using ActiveActive.LocalWorld.Roles;
@@ -33,6 +34,7 @@ internal sealed class PreparedWorld : IDisposable
         PortBlock? ports = null;
         try
         {
+            if (options.ServiceId.Length == 0) options = options with { ServiceId = folder.ServiceId ?? await ServiceIdOfAsync(options) };
             folder.Require(options.ServiceId);
             ports = PortBlock.Reserve(options.Port, folder.Path);
             var plan = new WorldPlan(options, folder, ports, Guid.NewGuid().ToString("N")[..12]);
@@ -64,6 +66,16 @@ internal sealed class PreparedWorld : IDisposable
             : null;
         if (option is not null)
             throw new WorldException($"{option} runs installed servers, which the launcher cannot on Windows: leave it out, or use WSL.");
+    }
+
+    /// <summary>The id that the silos' program has by itself. One that cannot be asked and has another refuses to start.</summary>
+    private static async Task<string> ServiceIdOfAsync(WorldOptions options)
+    {
+        const string OfOrleans = "default";
+        if (options.OwnSilos || options.OnlyPlanned) return OfOrleans;
+        if (options.SiloProgram is not { } program) return WorldOptions.Shop;
+        string[] settings = [.. options.SiloSettings.Select(setting => $"{setting.Key}={setting.Value}")];
+        return (await CheckCommand.ExamineAsync(program, settings, environment: null, options.StartWithin)).Facts?.ServiceId ?? OfOrleans;
     }
 
     private static void EnsureCertificates(WorldPlan plan, TimeProvider time)

@@ -41,6 +41,11 @@ internal sealed class WorldFolder : IDisposable
     /// <summary>Processes of the current run.</summary>
     public string LedgerFile => System.IO.Path.Combine(Path, "processes.json");
 
+    /// <summary>The service id of its data; null if it has none. Format 1 did not record the id, which was always the shop's.</summary>
+    public string? ServiceId => File.Exists(ServiceIdFile) ? File.ReadAllText(ServiceIdFile) : Sites.Count > 0 ? WorldOptions.Shop : null;
+
+    private string ServiceIdFile => System.IO.Path.Combine(Path, "service-id");
+
     /// <summary>The sites that have a folder.</summary>
     public IReadOnlyList<string> Sites => new DirectoryInfo(System.IO.Path.Combine(Path, "sites")) is { Exists: true } sites
         ? [.. sites.EnumerateDirectories().Select(site => site.Name)] : [];
@@ -79,16 +84,11 @@ internal sealed class WorldFolder : IDisposable
     /// <exception cref="WorldException">It belongs to another id.</exception>
     public void Require(string serviceId)
     {
-        var file = System.IO.Path.Combine(Path, "service-id");
-        // Folders of earlier versions lack the id; all used the default.
-        var known = File.Exists(file) ? File.ReadAllText(file) : "";
-        if (known == serviceId) return;
-        if (known.Length == 0 && Directory.Exists(System.IO.Path.Combine(Path, "sites"))) known = new WorldOptions().ServiceId;
-        if (known.Length > 0 && known != serviceId)
+        if (ServiceId is { } known && known != serviceId)
             throw new WorldException(
                 $"the data in '{Path}' belongs to the service '{known}', not '{serviceId}': choose another folder with --data.");
-        File.WriteAllText(file + ".new", serviceId);
-        File.Move(file + ".new", file, overwrite: true);
+        File.WriteAllText(ServiceIdFile + ".new", serviceId);
+        File.Move(ServiceIdFile + ".new", ServiceIdFile, overwrite: true);
     }
 
     /// <inheritdoc/>

@@ -9,6 +9,9 @@ internal sealed record WorldOptions
     /// <summary>Profile of redis-server, PostgreSQL and etcd, from installed packages.</summary>
     public const string Services = "services";
 
+    /// <summary>The service id of the shop, whose silo runs unless another is named.</summary>
+    public const string Shop = "shop";
+
     /// <summary>Maximum silos per site.</summary>
     public const int MaxSilos = 9;
 
@@ -23,8 +26,8 @@ internal sealed record WorldOptions
     /// </summary>
     public int Silos { get; init; } = 3;
 
-    /// <summary>Service id: part of every store's keys, so never changed for the same data.</summary>
-    public string ServiceId { get; init; } = "shop";
+    /// <summary>Service id: part of every store's keys, so never changed for the same data. Empty: the data's, or the silo's.</summary>
+    public string ServiceId { get; init; } = Shop;
 
     /// <summary>Folder of the world's data.</summary>
     public string Data { get; init; } = ".world";

@@ -121,8 +121,12 @@ internal sealed class BenchmarkWorld : IDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.Configuration.AddInMemoryCollection(File.ReadLines(file).Select(line => line.Split('=', 2))
             .ToDictionary(pair => pair[0].Replace("__", ":", StringComparison.Ordinal), string? (pair) => pair[1]));
+        builder.Services.Configure<SharingOptions>(OnlyWarn);
         return builder;
     }
+
+    /// <summary>A silo in this process sees the grains of all benchmarks, and has providers for its own.</summary>
+    public static void OnlyWarn(SharingOptions sharing) => sharing.OnlyWarns = true;
 
     /// <summary>A new client of <see cref="Gateway"/>.</summary>
     public HttpClient NewCaller() => new(new SocketsHttpHandler { UseProxy = false, UseCookies = false }) { BaseAddress = Gateway };

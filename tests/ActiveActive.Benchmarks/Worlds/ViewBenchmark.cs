@@ -13,7 +13,7 @@ internal static class ViewBenchmark
     public static async Task<IReadOnlyList<Comparison>> RunAsync(BenchmarkOptions options, Action<string> progress)
     {
         using var world = await BenchmarkWorld.StartAsync("embedded", [], "--silos", "1", "--store", "postgres");
-        await using var sites = await TwoSites.StartAsync(options: new()
+        await using var sites = await TwoSites.StartAsync(silo => silo.Configure<SharingOptions>(BenchmarkWorld.OnlyWarn), new()
         {
             Settings = { ["Silo:ServiceId"] = "views" }, Stores = { ["a"] = world.Stores[0].Endpoint, ["b"] = world.Stores[1].Endpoint },
         });

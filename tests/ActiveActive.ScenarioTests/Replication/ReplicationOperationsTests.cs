@@ -94,7 +94,7 @@ public sealed class ReplicationOperationsTests
 
         Assert.Equal(40, a.Count);
         Assert.Equal(a, b);
-        var keys = new ReplicatedKeys("shop");
+        var keys = new ReplicatedKeys("default");
         var bytes = await sites.A.SnapshotAsync();
         foreach (var digest in a)
             Assert.Equal(Convert.ToHexStringLower(
@@ -255,7 +255,7 @@ public sealed class ReplicationOperationsTests
     private static async Task<byte[]> EnvelopeAsync(
         ReplicatedSites sites, string grain, string state, int schema, ShipNumber number, string like)
     {
-        var record = await (await sites.A.ReaderAsync()).ReadStateAsync(new ReplicatedKeys("shop").Grain(like, state).ToString());
+        var record = await (await sites.A.ReaderAsync()).ReadStateAsync(new ReplicatedKeys("default").Grain(like, state).ToString());
         return new EnvelopeCodec(sites.Keys, 1 << 20).Write(
             new ShippedDelta
             {

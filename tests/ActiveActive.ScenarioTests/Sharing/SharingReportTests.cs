@@ -19,6 +19,9 @@ public sealed class SharingReportTests
 
     [Theory]
     [InlineData(typeof(InField), "", "its own grain", Local)]
+    [InlineData(typeof(InField), "", "its own grain", "Default=SiteLocal")]
+    [InlineData(typeof(Declared), "", "its own grain", "Default=SiteLocal")]
+    [InlineData(typeof(HalfStrong), "Default=SiteLocal", "its own 'rest'", Local)]
     [InlineData(typeof(Inherits<>), "", "its own grain", Strong)]
     [InlineData(typeof(PageWorker), "", "its own 'page'", Strong)]
     [InlineData(typeof(HalfStrong), "", "its own 'rest'", Local)]
@@ -52,6 +55,7 @@ public sealed class SharingReportTests
     [InlineData(Own, "are no longer written to it", "Import=None Strong:0=storage:own")]
     [InlineData(Made, "are no longer written to it", "Import=None Strong:0=storage:own")]
     [InlineData(Own, "new grains are refused while a site is lost", "KeepProviders:0=own")]
+    [InlineData(Own, "new grains are refused while a site is lost", "Import=AnySite Strong:0=storage:own")]
     [InlineData(Expiring, "no longer expire by its EntryExpiry", "Strong:0=storage:own")]
     public async Task Provider_ThatStrongStateCannotReplaceInAll_IsWarnedOfUntilASettingSaysSo(string kind, string warning, string remedy)
     {
@@ -115,7 +119,7 @@ public sealed class SharingReportTests
         Assert.ThrowsAsync<OrleansConfigurationException>(() => ReadAsync(typeof(Declared), $"{Strong} SiteLocal:0=storage:pages"));
 
     [Fact]
-    public async Task Start_WithAnotherSite_WarnsOnceInEachSilo()
+    public async Task Start_OfATestClusterWithWarnings_LogsThemOnceInEachSilo()
     {
         using var log = new TestLog();
 
@@ -162,7 +166,7 @@ public sealed class SharingReportTests
         await using var app = builder.Build();
         app.Services.GetRequiredService<InMemoryWorld>(); // so that it is disposed
         ActivatorUtilities.CreateInstance<SharingCheck>(app.Services).ValidateConfiguration();
-        return app.Services.GetRequiredService<SharingReport>().Read();
+        return app.Services.GetRequiredService<SharingReport>().Entries;
     }
 
     // These are no grains, so that other tests' silos do not load them.

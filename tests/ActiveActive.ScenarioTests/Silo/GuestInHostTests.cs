@@ -58,7 +58,7 @@ public sealed class GuestInHostTests
 
         Assert.Equal((HttpStatusCode.OK, ""), await AskAsync("/healthz"));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "store"), await AskAsync("/readyz")); // these silos have none
-        using var own = await http.GetAsync($"{a.OperationsUrl}/own", Stop);
+        using var own = await http.GetAsync($"{a["urls"]}/own", Stop);
         Assert.Equal(HttpStatusCode.Gone, own.StatusCode);
         await Task.WhenAll(atA.StopAsync(Stop), atB.StopAsync(Stop));
 
@@ -131,7 +131,7 @@ public sealed class GuestInHostTests
         await using var app = builder.Build();
         app.Services.GetRequiredService<ActiveActive.Silo.InMemory.InMemoryWorld>(); // so that it is disposed
         ActivatorUtilities.CreateInstance<SharingCheck>(app.Services).ValidateConfiguration();
-        return [.. app.Services.GetRequiredService<SharingReport>().Read().Where(entry => entry.Warning is not null)];
+        return [.. app.Services.GetRequiredService<SharingReport>().Entries.Where(entry => entry.Warning is not null)];
     }
 
     internal sealed class RefusingFilter : IStartupFilter

@@ -29,7 +29,7 @@ public sealed class NamedProviderTests
         string[] create =
         [
             "create", "--groups", "2", "--provider", typeof(OutsideProvider).Assembly.Location, "--arbiter-kind", "outside",
-            "--arbiter", Address, "--store", "a=outside://here",
+            "--arbiter", Address, "--store", "a=outside://here", "--service-id", "shop",
         ];
         Assert.True(await OperatorProgram.RunAsync(create, told, told, _ => null, default) == 0, told.ToString());
         using var silo = Configured();

@@ -41,7 +41,8 @@ public sealed class OwnApplicationTests : IAsyncLifetime
     public async Task Routes_AreServedWhereTheApplicationListens_WithoutAKey()
     {
         Assert.Equal("hello", await _http.GetStringAsync($"{_own}/hello", TestContext.Current.CancellationToken));
-        Assert.Equal("hello", await _http.GetStringAsync($"{_silo.OperationsUrl}/hello", TestContext.Current.CancellationToken));
+        using var elsewhere = await _http.GetAsync($"{_silo.OperationsUrl}/hello", TestContext.Current.CancellationToken);
+        Assert.Equal(HttpStatusCode.NotFound, elsewhere.StatusCode);
         Assert.Contains(_log.Lines, line => line.Contains(_own, StringComparison.Ordinal));
         Assert.DoesNotContain(_log.Lines, line => line.Contains("Overriding address", StringComparison.Ordinal));
     }

@@ -75,7 +75,7 @@ public sealed class BrokerStreamTests
         builder.AddActiveActiveSilo(silo => Add(silo, _ => new()));
         using var host = builder.Build();
 
-        var entry = host.Services.GetRequiredService<SharingReport>().Read().Single(entry => entry.Kind == "stream");
+        var entry = host.Services.GetRequiredService<SharingReport>().Entries.Single(entry => entry.Kind == "stream");
 
         Assert.Contains(expected, isNamed ? entry.How : entry.Warning, StringComparison.Ordinal);
     }

@@ -33,6 +33,23 @@ public sealed class WebStateReportTests
         Assert.Equivalent(new { HasConnections = false }, result.Facts!());
     }
 
+    /// <summary>O14.</summary>
+    [Fact]
+    public async Task FrontEnd_WithASessionAndKeysOfItsOwn_StartsOnlyIfBothAreIntended()
+    {
+        var refused = await Assert.ThrowsAsync<ActiveActive.Operations.ConfigurationException>(() => StartAsync());
+        await StartAsync("Sharing:SiteLocal:0=web:session", "Sharing:SiteLocal:1=web:data-protection");
+
+        Assert.Equal(["web data-protection", "web session"], refused.Problems.Select(problem => problem.Key));
+
+        static async Task StartAsync(params string[] settings)
+        {
+            await using var provider = new ServiceCollection().AddLogging().AddDistributedMemoryCache().AddSession()
+                .AddActiveActiveClient(new ConfigurationBuilder().AddCommandLine(settings).Build()).BuildServiceProvider();
+            await provider.GetRequiredService<FrontEndReport>().StartAsync(TestContext.Current.CancellationToken);
+        }
+    }
+
     private static string[] WarnedOf(Action<IServiceCollection> add, bool isDeployed)
     {
         var services = new ServiceCollection().AddLogging().AddDistributedMemoryCache().AddSession();

@@ -43,7 +43,7 @@ public sealed class EventsSimulation : IDisposable
         foreach (var key in IsPlanned(seed) ? ["Strong:LeaseDuration", "Strong:TransactionTimeout", "Silo:ShutdownTimeout"] : (string[])[])
             options.Settings[key] = "00:03:00";
         if (IsPlanned(seed)) options.Settings["Strong:PeerSilence"] = options.Settings["Strong:DeactivationTimeout"] = "00:01:00";
-        await using var sites = await TestSites.StartAsync(ids, Configure, options, cancellationToken);
+        await using var sites = await TestSites.StartAsync(ids, silo => Configure(silo.OnlyWarn()), options, cancellationToken);
         using var simulation = new EventsSimulation(sites, seed);
         return await simulation.RunAsync(trace, cancellationToken);
     }

@@ -37,7 +37,7 @@ internal static class JudgedSites
         return TwoSites.StartAsync(
             silo =>
             {
-                silo.Services.AddSingleton(service);
+                silo.OnlyWarn().Services.AddSingleton(service);
                 configure?.Invoke(silo);
                 if (isPatient) silo.Services.PostConfigure<StrongStateOptions>(waits.Bind);
             },

@@ -53,8 +53,8 @@ public sealed class SitesSimulation : IDisposable
     {
         using var log = trace is null ? null : new SiloLog();
         await using var sites = await TestSites.StartAsync(
-            ids, options: new TwoSitesOptions { Seed = seed, Settings = { ["Strong:Groups"] = $"{Groups}" }, Log = log },
-            cancellationToken: cancellationToken);
+            ids, silo => silo.OnlyWarn(), new TwoSitesOptions { Seed = seed, Settings = { ["Strong:Groups"] = $"{Groups}" }, Log = log },
+            cancellationToken);
         using var simulation = new SitesSimulation(sites, seed);
         return await simulation.RunAsync(trace, cancellationToken);
     }

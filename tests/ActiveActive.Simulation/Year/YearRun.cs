@@ -44,7 +44,7 @@ public sealed class YearRun(TwoSites sites, IReadOnlyList<IDatabase> stores, Yea
             Settings = { ["Strong:Groups"] = $"{Churn.Lasting}", ["Silo:RememberedPlaces"] = "1000" },
             Stores = { ["a"] = storeA.ConnectionString, ["b"] = storeB.ConnectionString },
         };
-        await using var sites = await TwoSites.StartAsync(null, world, cancellationToken);
+        await using var sites = await TwoSites.StartAsync(silo => silo.OnlyWarn(), world, cancellationToken);
         await using var a = await ConnectAsync(storeA);
         await using var b = await ConnectAsync(storeB);
         return await new YearRun(sites, [a.GetDatabase(), b.GetDatabase()], options).RunAsync(onMonth, cancellationToken);

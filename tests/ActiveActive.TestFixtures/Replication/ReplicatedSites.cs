@@ -45,7 +45,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
     public EnvelopeKeys Keys => _world.Keys;
 
     public Task<AdminGateway> StartGatewayAsync() =>
-        AdminGateway.StartAsync("shop", new[] { A, B }.ToDictionary(site => site.Id, site => site.Membership));
+        AdminGateway.StartAsync("default", new[] { A, B }.ToDictionary(site => site.Id, site => site.Membership));
 
     /// <summary>Starts both sites and waits for their initial sync. Before that, loading a grain needs the other site.</summary>
     /// <param name="silos">Silos of each site.</param>
@@ -155,7 +155,7 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
         private InMemory.VolatileNetwork Link => site.Memory.World.Links.Networks.Between(site.Id, site.Memory.Others.Single());
 
         public override async Task<ReplicatedStore> ReaderAsync() => _reader ??= await ReplicatedStore.ConnectAsync(
-            new ReplicatedStoreOptions { ServiceId = "shop", Connection = Store.Options },
+            new ReplicatedStoreOptions { ServiceId = "default", Connection = Store.Options },
             () => Guid.NewGuid().ToString("n"), TimeProvider.System, NullLogger.Instance);
 
         public async Task EndAsync()

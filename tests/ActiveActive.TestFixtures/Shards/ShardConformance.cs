@@ -77,7 +77,7 @@ public abstract class ShardConformance
             Settings = { ["Strong:Groups"] = "2", ["Replication:Partitions"] = "128", ["Replication:SlowStart"] = "00:00:00" },
         };
         var second = await ChooseStoresAsync(options);
-        var sites = await TwoSites.StartAsync(options: options);
+        var sites = await TwoSites.StartAsync(silo => silo.OnlyWarn(), options);
         await sites.A.StopAsync();
         sites.A.Settings["Store:Shards:1:ConnectionString"] = second;
         await sites.A.StartAsync();

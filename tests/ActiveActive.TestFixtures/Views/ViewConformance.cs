@@ -123,7 +123,7 @@ public abstract class ViewConformance
             },
         };
         await ChooseStoresAsync(options);
-        return await TwoSites.StartAsync(options: options);
+        return await TwoSites.StartAsync(silo => silo.OnlyWarn(), options);
     }
 
     protected virtual Task ChooseStoresAsync(TwoSitesOptions options) => Task.CompletedTask;

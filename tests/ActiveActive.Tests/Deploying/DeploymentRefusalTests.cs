@@ -24,10 +24,9 @@ public sealed class DeploymentRefusalTests
 
     private static readonly Dictionary<string, DeploymentPlan> WrongReleases = new()
     {
-        ["names no service id"] = Plain with { Application = Plain.Application with { ServiceId = null } },
         ["change it back"] = Plain with { Application = Plain.Application with { ServiceId = "other" } },
         ["has 64 groups"] = Plain with { Application = Plain.Application with { Groups = 128 } },
-        ["remove Configure<ClusterOptions>"] = Plain with { Application = Plain.Application with { OverridesCluster = true } },
+        ["sets Orleans' ClusterId itself"] = Plain with { Application = Plain.Application with { OverridesCluster = true } },
         ["name your web application with --front-end"] = Plain with { Application = Plain.Application with { IsWorker = true } },
         ["add --hub event-hubs"] = Plain with { Application = Plain.Application with { NeedsHub = true, UsesEventHubs = true } },
         ["redis would start empty"] = Deployments.With(choices => choices with { Store = "redis" }),

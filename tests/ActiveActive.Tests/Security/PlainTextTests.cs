@@ -35,16 +35,16 @@ public sealed class PlainTextTests : IDisposable
     [InlineData("gateway", "Gateway:Peers:other", "http://other:8090")]
     [InlineData("gateway", "Clusters:a:Membership:ConnectionString", "Host=sql;Password=hunter2")]
     [InlineData("gateway", "Clusters:a:PlainText", "true")]
-    public void Address_BeyondLoopback_IsRefusedUnlessAllowedOrOfAnEarlierRelease(string host, string key, string value)
+    public void Address_BeyondLoopback_IsRefusedUnlessAllowed(string host, string key, string value)
     {
         var setting = $"{key}={value}";
 
         var refused = Assert.Throws<ConfigurationException>(() => Warnings(host, setting, "Tls:AllowPlainText=Dns:Url,Sil,Gate"));
         var allowed = Assert.Single(Warnings(host, setting, $"Tls:AllowPlainText=Dns:Url, {key}"));
-        var earlier = Assert.Single(Warnings(host, setting));
+        var byDefault = Assert.Throws<ConfigurationException>(() => Warnings(host, setting));
 
-        Assert.Equal([key, key, key], [Assert.Single(refused.Problems).Key, allowed.Key, earlier.Key]);
-        Assert.DoesNotContain("hunter2", $"{refused.Message}{allowed}{earlier}", StringComparison.Ordinal);
+        Assert.Equal([key, key, key], [Assert.Single(refused.Problems).Key, allowed.Key, Assert.Single(byDefault.Problems).Key]);
+        Assert.DoesNotContain("hunter2", $"{refused.Message}{allowed}{byDefault.Message}", StringComparison.Ordinal);
     }
 
     [Theory]
@@ -105,9 +105,10 @@ public sealed class PlainTextTests : IDisposable
         string[] settings =
             [$"Gateway:AdminKeyFile={_secrets.Write("key", "change-me-admin-key-0000")}", $"Gateway:DataFolder={_secrets.Folder}"];
         GatewayFiles.Open(GatewaySettings.Read(Configuration(settings))).Dispose();
+        var exposed = GatewaySettings.Read(
+            Configuration([.. settings, "Gateway:AdminUrl=http://0.0.0.0:8090", "Tls:AllowPlainText=Gateway:AdminUrl"]));
 
-        Assert.Throws<ConfigurationException>(
-            () => GatewayFiles.Open(GatewaySettings.Read(Configuration([.. settings, "Gateway:AdminUrl=http://0.0.0.0:8090"]))));
+        Assert.Throws<ConfigurationException>(() => GatewayFiles.Open(exposed));
     }
 
     private static IReadOnlyList<ConfigurationProblem> Warnings(string host, params string[] settings) => host == "silo"

@@ -25,7 +25,7 @@ public sealed class SiloSettingsTests
     {
         var settings = Read();
 
-        Assert.Equal((SiteId.Parse("a"), "shop", 8081), (settings.Site, settings.Silo.ServiceId, settings.OperationsUrl.Port));
+        Assert.Equal((SiteId.Parse("a"), "default", 8081), (settings.Site, settings.Silo.ServiceId, settings.OperationsUrl.Port));
         Assert.False(settings.Faults.Enabled);
     }
 
@@ -36,7 +36,7 @@ public sealed class SiloSettingsTests
 
         var silo = SiloSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(values).Build()).Silo;
 
-        Assert.Equal((11111, 30000, "shop-a"), (silo.SiloPort, silo.GatewayPort, silo.ClusterId));
+        Assert.Equal((11111, 30000, "default-a"), (silo.SiloPort, silo.GatewayPort, silo.ClusterId));
         Assert.EndsWith("-11111", silo.Name, StringComparison.Ordinal);
     }
 

@@ -50,7 +50,7 @@ public sealed class ProviderImportTests(PrivateRedis redis) : IClassFixture<Priv
         builder.Logging.ClearProviders();
         builder.UseOrleans(silo =>
         {
-            silo.UseLocalhostClustering(ports[0], ports[1], serviceId: "shop", clusterId: "old");
+            silo.UseLocalhostClustering(ports[0], ports[1], serviceId: "default", clusterId: "old");
             silo.AddRedisGrainStorage("former", options => options.Configure<IServiceProvider>((redis, services) =>
             {
                 redis.ConfigurationOptions = Server();

@@ -23,7 +23,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
         Assert.False(await words.Add("word", OperationId.Parse("o0"), Ack.Local));
         await sites.A.RestAsync("test.words/busy");
         await using var store = await ConnectionMultiplexer.ConnectAsync(sites.A.Store.ConnectionString);
-        var archive = new ReplicatedKeys("shop").Archive(ReplicatedKeys.PartitionOf("test.words/busy"));
+        var archive = new ReplicatedKeys("default").Archive(ReplicatedKeys.PartitionOf("test.words/busy"));
 
         sites.A.Clock.Skew = TimeSpan.FromHours(25);
 
@@ -109,7 +109,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
         Assert.InRange(Shipped() - shipped, 0, 1_000);
         foreach (var site in new[] { Sites.A, Sites.B })
         {
-            var key = new ReplicatedKeys("shop").Grain("test.pages/book", "pages").ToString();
+            var key = new ReplicatedKeys("default").Grain("test.pages/book", "pages").ToString();
             Assert.Equal(new StoredPatches(1, 512), (await (await site.ReaderAsync()).ReadAsync(key)).Patches);
         }
 
@@ -197,7 +197,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
             $"test.words/{key}", "words", [new(1, ReplicaBench.Of($"{site}", new string(site, letters)).Encode())]))[0];
     }
 
-    private static string KeyOf(string name) => new ReplicatedKeys("shop").Grain($"test.words/{name}", "words").ToString();
+    private static string KeyOf(string name) => new ReplicatedKeys("default").Grain($"test.words/{name}", "words").ToString();
 
     public sealed class World : IAsyncLifetime
     {

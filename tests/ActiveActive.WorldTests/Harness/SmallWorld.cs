@@ -23,7 +23,7 @@ public class SmallWorld : IAsyncLifetime
     private protected SmallWorld(string program, params string[] settings)
     {
         _program = program;
-        _settings = [.. settings.SelectMany(setting => (string[])["--silo-setting", setting])];
+        _settings = ["--service-id", "shop", .. settings.SelectMany(setting => (string[])["--silo-setting", setting])];
     }
 
     /// <summary>Its gateways.</summary>

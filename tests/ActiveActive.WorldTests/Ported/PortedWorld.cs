@@ -8,7 +8,7 @@ namespace ActiveActive.WorldTests.Ported;
 /// A world for an application migrated from plain Orleans (<c>tests/Ported</c>): one silo per site, with routes that call its grains.
 /// </summary>
 /// <remarks>Anti-entropy runs once a day, so that it cannot mask blocked replication.</remarks>
-public sealed class PortedWorld() : SmallWorld("Ported", "Replication:ComparePeriod=1.00:00:00")
+public sealed class PortedWorld() : SmallWorld("Ported", "Replication:ComparePeriod=1.00:00:00", "Sharing:Default=SiteLocal")
 {
     /// <summary>The sites.</summary>
     internal static readonly string[] Sites = ["a", "b"];

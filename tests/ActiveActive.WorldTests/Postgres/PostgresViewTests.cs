@@ -15,18 +15,18 @@ public sealed class PostgresViewTests(SharedPostgres postgres) : ViewConformance
         await using var sites = await StartAsync();
         var parcels = new Parcels<ReplicatedParcel>();
         await parcels.AssertCurrentAsync(sites.A);
-        await SqlAsync("a", $"CREATE FUNCTION aa_shop.pick(seed int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN {body}; END $$");
-        await SqlAsync("a", "CREATE INDEX picky ON aa_shop.replicated_rows (aa_shop.pick((state -> 'seed')::integer))");
+        await SqlAsync("a", $"CREATE FUNCTION aa_default.pick(seed int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN {body}; END $$");
+        await SqlAsync("a", "CREATE INDEX picky ON aa_default.replicated_rows (aa_default.pick((state -> 'seed')::integer))");
 
         await parcels.PutAsync(sites.A, 3, 3);
         await Task.WhenAll(Enumerable.Range(4, 8).Select(key => parcels.PutAsync(sites.A, key, key)));
 
-        await UntilAsync("SELECT count(*) = 8 FROM aa_shop.replicated_view");
-        await UntilAsync("SELECT trouble LIKE '%''3+a/%division by zero' FROM aa_shop.views WHERE name = 'replicated'");
+        await UntilAsync("SELECT count(*) = 8 FROM aa_default.replicated_view");
+        await UntilAsync("SELECT trouble LIKE '%''3+a/%division by zero' FROM aa_default.views WHERE name = 'replicated'");
         await parcels.AssertCurrentAsync(sites.A);
-        await Assert.ThrowsAsync<PostgresException>(() => SqlAsync("a", "DELETE FROM aa_shop.replicated_view"));
-        await SqlAsync("a", "DROP INDEX aa_shop.picky");
-        await UntilAsync("SELECT count(*) = 9 FROM aa_shop.replicated_view");
+        await Assert.ThrowsAsync<PostgresException>(() => SqlAsync("a", "DELETE FROM aa_default.replicated_view"));
+        await SqlAsync("a", "DROP INDEX aa_default.picky");
+        await UntilAsync("SELECT count(*) = 9 FROM aa_default.replicated_view");
         await parcels.AssertCurrentAsync(sites.A);
 
         Task UntilAsync(string holds) => Until.AnswerAsync(holds, () => SqlAsync("a", holds), answer => answer is true);
@@ -41,7 +41,8 @@ public sealed class PostgresViewTests(SharedPostgres postgres) : ViewConformance
         await parcels.PutAsync(sites.A, 1, 1);
         await parcels.AssertCurrentAsync(sites.A);
 
-        await SqlAsync("a", "UPDATE aa_shop.cell SET state = '{', place = place + 1 WHERE id IN (SELECT id FROM aa_shop.strong_rows)");
+        await SqlAsync(
+            "a", "UPDATE aa_default.cell SET state = '{', place = place + 1 WHERE id IN (SELECT id FROM aa_default.strong_rows)");
         await parcels.PutAsync(sites.A, 2, 2);
         var page = await Parcels<StrongParcel>.ViewOf(sites.A).FindAsync<IParcel>(_ => true, new() { MaxStaleness = TimeSpan.Zero });
 
@@ -61,7 +62,7 @@ public sealed class PostgresViewTests(SharedPostgres postgres) : ViewConformance
 
     /// <summary>As after a restored snapshot: the view has its old rows.</summary>
     protected override Task LoseWritesAsync(TestSite site) =>
-        SqlAsync(site.Id.Value, "UPDATE aa_shop.identity SET incarnation = ''; UPDATE aa_shop.mark SET life = ''");
+        SqlAsync(site.Id.Value, "UPDATE aa_default.identity SET incarnation = ''; UPDATE aa_default.mark SET life = ''");
 
     private Task<object?> SqlAsync(string site, string statements) => postgres.Server.ExecuteAsync(statements, _databases + site);
 }

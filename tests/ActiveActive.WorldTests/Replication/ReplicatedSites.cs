@@ -156,7 +156,9 @@ internal sealed class ReplicatedSites : ReplicatedPair<ReplicatedSites.Site>, IA
             };
             foreach (var (at, link) in Peer._links.Index()) settings[$"SiteLink:Peers:{Peer.Id}:{at}"] = link;
             foreach (var (key, value) in sites._extra.Concat(Settings)) settings[key] = value;
-            var host = SiloHost.Build([.. settings.Select(s => $"--{s.Key}={s.Value}")]);
+            var host = SiloHost.Build(
+                [.. settings.Select(s => $"--{s.Key}={s.Value}")],
+                builder => builder.Services.Configure<SharingOptions>(sharing => sharing.OnlyWarns = true));
             BeforeStart?.Invoke(host.App.Services);
             await host.StartAsync(CancellationToken.None);
             _silos[silo] = host;

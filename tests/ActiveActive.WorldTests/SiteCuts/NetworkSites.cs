@@ -206,6 +206,7 @@ internal sealed class NetworkSites : IAsyncDisposable
             ["Silo:OperationsUrl"] = $"http://{host}:{8100 + number}",
             ["Silo:OperationsKeyFile"] = KeyFile,
             ["Store:ConnectionString"] = _stores[site].ConnectionString,
+            ["Tls:AllowPlainText"] = "true",
             ["Replication:Enabled"] = "false",
             ["Strong:Groups"] = Text(Groups),
             ["Strong:LeaseDuration"] = Timings.Duration.ToString("c"),
@@ -238,6 +239,7 @@ internal sealed class NetworkSites : IAsyncDisposable
             ["Gateway:DataFolder"] = Directory.CreateDirectory(Path.Combine(_folder, $"gateway-{site}")).FullName,
             [$"Gateway:Peers:gateway-{other}"] = Addresses.Admins[other],
             ["Testing:Enabled"] = "true",
+            ["Tls:AllowPlainText"] = "true",
         };
         foreach (var cluster in Names)
         {

@@ -13,8 +13,8 @@ internal sealed class SharedReminders(IOwnership engine, StrongGrains strong, Sh
     public IReadOnlyDictionary<string, bool> Types { get; } = grains.Classes.Where(c => c.IsAssignableTo(typeof(IRemindable)))
         .ToDictionary(
             c => TypeOf(names.GetGrainType(c)),
-            c => grains.Of(c) is { Activations: GrainActivations.Single } or { SharesStorage: true }
-                || (grains.Of(c).Activations == GrainActivations.Replicated && !GrainSharing.IsMeantLocal(c, grains.Options)));
+            c => !grains.Options.UsesOwnProviders && (grains.Of(c) is { Activations: GrainActivations.Single } or { SharesStorage: true }
+                || (grains.Of(c).Activations == GrainActivations.Replicated && !GrainSharing.IsMeantLocal(c, grains.Options))));
 
     public SharingImport Import => grains.Options.Import;
 

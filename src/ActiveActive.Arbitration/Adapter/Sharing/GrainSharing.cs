@@ -62,9 +62,9 @@ internal sealed record GrainSharing(GrainActivations Activations, bool SharesSto
         if (StrongGrainClass.HasReplicatedState(grainClass))
             return new(GrainActivations.Replicated, SharesStorage: false, "[ReplicatedState]");
         if (isWorker) return new(GrainActivations.Workers, isStrong == true, "[StatelessWorker]");
-        return new(
-            isStrong switch { true => GrainActivations.Single, false => GrainActivations.SiteLocal, null => GrainActivations.Split },
-            isStrong == true, reason);
+        if (isStrong is null && options.ChosenDefault is null)
+            return new(GrainActivations.Split, SharesStorage: false, "Sharing:Default is not set");
+        return new(isStrong == true ? GrainActivations.Single : GrainActivations.SiteLocal, isStrong == true, reason);
     }
 
     /// <returns>Null if nobody has chosen.</returns>

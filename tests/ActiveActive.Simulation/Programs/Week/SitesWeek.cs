@@ -50,7 +50,7 @@ internal sealed class SitesWeek(TwoSites sites, TimeSpan patience) : IWeekVenue
             silo =>
             {
                 new Release(silo.Configuration[nameof(Release)] is null ? 1 : 2).AddTo(silo).AddMemoryGrainStorageAsDefault()
-                    .AddConnectionGate().Services.AddSingleton(meetings);
+                    .AddConnectionGate().OnlyWarn().Services.AddSingleton(meetings);
                 silo.Configure<StrongStateOptions>(o => o.Timings = new()
                 {
                     Duration = o.Timings.Duration, PeerSilence = o.Timings.PeerSilence, RebalanceAfter = TimeSpan.FromSeconds(1),
