@@ -12,7 +12,7 @@ internal sealed class EveryKind : IGrainTypeProvider
     /// <summary>Each check reads a state of the changed kind that nobody has used since the change.</summary>
     private const int MostChecks = 40;
 
-    private static readonly string[] Kinds = ["strong", "replicated", "shared", "transaction", "journal", "reminders", "stream", "outbox"];
+    public static readonly string[] Kinds = ["strong", "replicated", "shared", "transaction", "journal", "reminders", "stream", "outbox"];
 
     private int _rounds;
     private int _ofSiteA;
@@ -53,6 +53,20 @@ internal sealed class EveryKind : IGrainTypeProvider
         await ReadAllAsync(world, $"{after} and a further round");
     }
 
+    /// <summary>Has a site write one round of some kinds, and waits until all running sites have it.</summary>
+    public static async Task RaiseAsync(OperatedSites world, string[] kinds, int round)
+    {
+        await Task.WhenAll(kinds.Select(kind => RetryAsync(() => Of(world["a"], kind).RaiseAsync(round))));
+        await ExpectAsync(world, kinds, round, $"round {round}");
+    }
+
+    /// <summary>Only site a has the kind <c>local</c>.</summary>
+    public static Task ExpectAsync(OperatedSites world, string[] kinds, int rounds, string after) => Task.WhenAll(
+        from site in world.Running
+        from kind in kinds
+        where kind != "local" || site == world["a"]
+        select ExpectAsync(site, kind, rounds, after));
+
     private static IKept Of(TestSite site, string kind, int key = 0) =>
         site.Grains.GetGrain<IKept>(GrainId.Create($"kinds.{kind}", $"{key}"));
 
@@ -74,7 +88,7 @@ internal sealed class EveryKind : IGrainTypeProvider
 
     private async Task ReadAllAsync(OperatedSites world, string after)
     {
-        await Task.WhenAll(from site in world.Running from kind in Kinds select ExpectAsync(site, kind, _rounds, after));
+        await ExpectAsync(world, Kinds, _rounds, after);
         if (world["a"].IsRunning) await ExpectAsync(world["a"], "local", _ofSiteA, after);
         if (world.HasViews) await ExpectAsync(world.Running[0], "view", _rounds, after);
     }
