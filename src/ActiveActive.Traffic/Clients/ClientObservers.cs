@@ -112,7 +112,7 @@ internal sealed class ClientObservers(IServiceProvider carrier)
         if (!known.IsRouted) return;
         for (var at = 0; at < request.GetArgumentCount(); at++)
             if (request.GetArgument(at) is { } argument)
-                request.SetArgument(at, ReceivedReferences.Route(argument, Serializer)!);
+                request.SetArgument(at, ReceivedReferences.RouteArgument(argument, request.GetMethod(), at, Serializer));
     }
 
     private void Remove(GrainId id)

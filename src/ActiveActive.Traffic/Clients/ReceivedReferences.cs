@@ -30,7 +30,13 @@ internal static class ReceivedReferences
     /// <param name="routed">The serializer of the container that makes routed references.</param>
     public static T? Route<T>(T? value, Serializer routed) => AreIn(value) ? routed.Deserialize<T>(routed.SerializeToArray(value)) : value;
 
-    /// <summary>The same for a stream's batch. It keeps its events serialized, and reads them with the container that read it.</summary>
+    /// <summary>Routes an argument as the type that its parameter declares, since a codec may rely on that and write no type.</summary>
+    public static object RouteArgument(object argument, MethodInfo method, int parameter, Serializer routed) => AreIn(argument)
+        ? typeof(ReceivedReferences).GetMethod(nameof(Route))!.MakeGenericMethod(method.GetParameters()[parameter].ParameterType)
+            .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [argument, routed], null)!
+        : argument;
+
+    /// <summary>Routes a stream's batch. It keeps its events serialized, and reads them with the container that read it.</summary>
     public static object RouteBatch(object batch, Serializer routed)
     {
         var events = ((IEnumerable<ITuple>)StreamInternals.Events.Invoke(batch)!).Select(tuple => tuple[0]).ToArray();

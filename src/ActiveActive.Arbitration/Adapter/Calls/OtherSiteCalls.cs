@@ -67,6 +67,7 @@ internal sealed class OtherSiteCalls(
     /// <summary>Tries the next place only if the call has certainly not arrived.</summary>
     private async Task<Response> SeekAsync(GrainId? source, GrainReference observer, IInvokable request, InvokeMethodOptions options)
     {
+        Response? unread = null;
         foreach (var peer in services.GetService<ISiteLink>()?.Peers ?? [])
         {
             try
@@ -74,7 +75,9 @@ internal sealed class OtherSiteCalls(
                 var answer = await Link.SendAsync(
                     peer.Site, source, new(observer.GrainId, observer.InterfaceType), request, CallTarget.Observer);
                 if (answer.Exception is not { } error) return answer;
-                if (error is not ClientNotAvailableException && (options & InvokeMethodOptions.OneWay) == 0) return answer;
+                // A site that lacks a type of the call cannot tell whether it has the client.
+                if (error is InvalidRequestException { Field: "payload", Outcome: CallOutcome.NotApplied }) unread = answer;
+                else if (error is not ClientNotAvailableException && (options & InvokeMethodOptions.OneWay) == 0) return answer;
             }
             catch (SiteUnavailableException)
             {
@@ -84,7 +87,7 @@ internal sealed class OtherSiteCalls(
 
         // The client may have connected here by now. If not, Orleans fails the call as for any client that has gone.
         Clients.Forget(observer.GrainId);
-        return await SendHereAsync(source, observer, request, options);
+        return unread ?? await SendHereAsync(source, observer, request, options);
     }
 
     private async Task<Response> SendHereAsync(GrainId? source, GrainReference observer, IInvokable request, InvokeMethodOptions options)

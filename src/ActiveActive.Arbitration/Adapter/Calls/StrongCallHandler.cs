@@ -55,16 +55,14 @@ internal sealed partial class StrongCallHandler(
         ForwardedCall? call;
         try
         {
-            using (ObserverIds.ReadFrom(request.From)) call = calls.Read(request, "call");
+            using (ObserverIds.ReadFrom(request.From)) call = calls.Deserialize(request.Payload);
         }
-        catch (InvalidRequestException error)
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
-            if (services.GetRequiredService<SiteLinkCalls>().FindAddressee(request) is not { } unread) throw;
-            return Classes.RunsHere(unread)
-                ? Encode(Response.FromException(new InvalidRequestException(
-                    "payload", $"site {Engine.Site} cannot read the call to {unread}. If its method or a type is new, raise the "
-                    + $"[Version] of {unread.Interface}, or deploy it there first. {error.Message}")))
-                : await PassOnAsync(request, unread, invokable: null, cancellationToken);
+            var unread = services.GetRequiredService<SiteLinkCalls>().FindAddressee(request);
+            return unread is { } elsewhere && !Classes.RunsHere(elsewhere)
+                ? await PassOnAsync(request, elsewhere, invokable: null, cancellationToken)
+                : Encode(Response.FromException(ExplainUnread(error, unread)));
         }
 
         if (call?.Request is not IInvokable invokable) throw new InvalidRequestException("payload", "the request is not a grain call.");
@@ -86,6 +84,13 @@ internal sealed partial class StrongCallHandler(
         var patience = invokable.IsCancellable && !isOneWay ? cancellationToken : CancellationToken.None;
         return Encode(await AnswerAsync(sender, target, invokable).WaitAsync(patience));
     }
+
+    /// <summary>As in Orleans, the caller gets the exception of an argument's codec. A type that is not known needs advice.</summary>
+    private Exception ExplainUnread(Exception error, Addressee? call) => error is TypeLoadException or SerializerException
+        ? new InvalidRequestException(
+            "payload", $"site {Engine.Site} cannot read the call to {call?.ToString() ?? "an observer"}. If its method or a type is new, "
+            + $"raise the [Version] of {call?.Interface.ToString() ?? "its interface"}, or deploy it there first. {error.Message}")
+        : error;
 
     /// <summary>This silo would drop the members of arguments that its version does not know, so the bytes go on as they are.</summary>
     private async Task<byte[]> PassOnAsync(
@@ -155,7 +160,7 @@ internal sealed partial class StrongCallHandler(
                 return StrongRefusals.ResponseTo(invokable, owner.BeforeCall());
             if (invokable is TransactionRequestBase { TransactionInfo: { } attempt })
                 return await JoinAsync(sender, target, invokable, options, attempt);
-            return Response.FromResult(await sender.InvokeMethodAsync<object>(target, invokable, options));
+            return TypedResults.Of(invokable, await sender.InvokeMethodAsync<object>(target, invokable, options));
         }
         catch (TimeoutException late) when (late.InnerException?.GetType().Namespace == "Polly.Timeout")
         {
@@ -207,7 +212,10 @@ internal sealed partial class StrongCallHandler(
                 throw told;
             }
         });
-        return redirect is null ? answer : TransactionResponse.Create(Response.FromException(redirect), attempt);
+        if (redirect is not null) return TransactionResponse.Create(Response.FromException(redirect), attempt);
+        return answer is TransactionResponse ended && ended.GetException() is null
+            ? TransactionResponse.Create(TypedResults.Of(invokable, ended.Result), attempt)
+            : answer;
     }
 
     [LoggerMessage(1, LogLevel.Error, "Refusing calls from another site, because {Reason}")]
