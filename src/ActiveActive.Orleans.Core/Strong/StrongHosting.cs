@@ -33,7 +33,6 @@ internal static class StrongHosting
             options.TransactionTimeout = section.TransactionTimeout;
             options.ResultRetention = section.ResultRetention;
             options.DeactivationTimeout = section.DeactivationTimeout;
-            options.CallCycleWait = section.CallCycleWait;
             options.MaxWaitingBytes = section.MaxWaitingBytes;
             options.MaxOutboxBytes = section.MaxOutboxBytes;
             options.ParkEventsAfter = section.ParkEventsAfter;
@@ -130,10 +129,6 @@ public sealed class StrongSection
     [Description("how long a planned handover goes on while no grain deactivates; 20 s with Sharing:Default=Strong")]
     public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a grain that takes turns waits for a call back to itself before that is let in; 1 ms to 5 min.</summary>
-    [Description("how long a grain that takes turns is stuck behind a call back to itself before that call is let in")]
-    public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
-
     /// <summary>Memory for the writes and calls that wait in a silo; at least 1 MiB, or 0 for a quarter of the process's.</summary>
     [Description("bytes of writes and calls that may wait in a silo; 0 for a quarter of its memory")]
     public long MaxWaitingBytes { get; set; }
@@ -200,8 +195,6 @@ internal static class StrongSectionValidator
             "Strong:ResultRetention", section.ResultRetention, TimeSpan.FromMinutes(1), TimeSpan.FromDays(30), problems);
         SiloSettings.ValidateDuration(
             "Strong:DeactivationTimeout", section.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1), problems);
-        SiloSettings.ValidateDuration(
-            "Strong:CallCycleWait", section.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5), problems);
         problems.Require(
             section.MaxWaitingBytes is 0 or >= 1 << 20, "Strong:MaxWaitingBytes", section.MaxWaitingBytes,
             $"at least {1 << 20}, or 0 for a quarter of the silo's memory.");

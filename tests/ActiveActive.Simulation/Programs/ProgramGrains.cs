@@ -57,12 +57,10 @@ internal sealed class UnchangedGrain([PersistentState("sheet", UnchangedGrain.Pr
 internal sealed class ReentrantUnchangedGrain([PersistentState("sheet")] IPersistentState<Sheet> state) : PersistentGrain(state);
 
 [GrainType(ScriptedGrain.Prefix + nameof(StateKind.StrongPersistent))]
-internal sealed class StrongPersistentGrain([StrongState("sheet")] IPersistentState<Sheet> state)
-    : PersistentGrain(state), IStrongScripted;
+internal sealed class StrongPersistentGrain([StrongState("sheet")] IPersistentState<Sheet> state) : PersistentGrain(state);
 
 [GrainType(ScriptedGrain.Prefix + nameof(StateKind.ReentrantStrongPersistent)), Reentrant]
-internal sealed class ReentrantStrongPersistentGrain([StrongState("sheet")] IPersistentState<Sheet> state)
-    : PersistentGrain(state), IStrongScripted;
+internal sealed class ReentrantStrongPersistentGrain([StrongState("sheet")] IPersistentState<Sheet> state) : PersistentGrain(state);
 
 [GrainType(ScriptedGrain.Prefix + nameof(StateKind.ReplicatedPersistent))]
 internal sealed class ReplicatedPersistentGrain([ReplicatedState("sheet")] IPersistentState<Sheet> state) : PersistentGrain(state);
@@ -72,7 +70,7 @@ internal sealed class ReentrantReplicatedPersistentGrain([ReplicatedState("sheet
     : PersistentGrain(state);
 
 [GrainType(ScriptedGrain.Prefix + nameof(StateKind.Strong))]
-internal sealed class StrongGrain([StrongState("sheet")] IStrongState<Sheet> state) : ScriptedGrain, IStrongScripted
+internal sealed class StrongGrain([StrongState("sheet")] IStrongState<Sheet> state) : ScriptedGrain
 {
     protected override Sheet Value => state.Value;
 

@@ -117,9 +117,9 @@ internal abstract class ScriptedGrain : Grain, IScripted
 
     private async Task<string?> CallAsync(Turn turn, string name, Tree<Statement> call)
     {
-        // Plain Orleans deadlocks on a cycle unless the grain allows it. Strong grains need not ask.
+        // Plain Orleans deadlocks on a cycle unless the grain allows it. A grain with IStrongState is reentrant anyway.
         var isCycle = call.Walk().Any(below => below.Tree.Value is { Op: Op.Call } nested && nested.Grain == Number);
-        using IDisposable? allowed = isCycle && this is not IStrongScripted ? RequestContext.AllowCallChainReentrancy() : null;
+        using IDisposable? allowed = isCycle && this is not StrongGrain ? RequestContext.AllowCallChainReentrancy() : null;
         return await Run.CallAsync(GrainFactory, new Turn(name, Op.Call, call.Value.Grain, call.Children, turn));
     }
 
@@ -195,6 +195,3 @@ internal abstract class ScriptedGrain : Grain, IScripted
         }
     }
 }
-
-/// <summary>Marks the grains whose call cycles work without <see cref="RequestContext.AllowCallChainReentrancy"/>.</summary>
-internal interface IStrongScripted;

@@ -36,13 +36,16 @@ public sealed class TurnTests(ScriptedSites sites) : IClassFixture<ScriptedSites
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Cycle_ThroughAnotherGrain_IsAnswered(bool throughTheOtherSite)
+    public async Task Cycle_AllowedByTheApplication_IsAnswered(bool throughTheOtherSite)
     {
         var between = (throughTheOtherSite ? sites.B : sites.A).Grains;
 
         // From site b, the first call still occupies the relay when the call back arrives.
-        var answer = await InB.AskAsync(
-            g => between.Script<Bare>(_key).AskAsync(other => other.Other<MovedIn>().AskAsync(again => again.IncrementAsync())));
+        var answer = await InB.AskAsync(async g =>
+        {
+            using var allowed = RequestContext.AllowCallChainReentrancy();
+            return await between.Script<Bare>(_key).AskAsync(other => other.Other<MovedIn>().AskAsync(again => again.IncrementAsync()));
+        });
 
         Assert.Equal("1", answer);
     }
@@ -50,17 +53,21 @@ public sealed class TurnTests(ScriptedSites sites) : IClassFixture<ScriptedSites
     [Fact]
     public async Task Cycle_OfOneGrainManyLevelsDeep_IsAnswered()
     {
-        static Task<string> DescendAsync(MovedIn grain, int depth) =>
-            depth == 0 ? Task.FromResult("bottom") : grain.Other<MovedIn>().AskAsync(again => DescendAsync(again, depth - 1));
+        static async Task<string> DescendAsync(MovedIn grain, int depth)
+        {
+            using var allowed = RequestContext.AllowCallChainReentrancy();
+            return depth == 0 ? "bottom" : await grain.Other<MovedIn>().AskAsync(again => DescendAsync(again, depth - 1));
+        }
 
         Assert.Equal("bottom", await InA.AskAsync(g => DescendAsync(g, 100)));
     }
 
     [Fact]
-    public async Task CallBack_ThatNobodyAwaits_RunsAfterTheTurn()
+    public async Task CallBack_ThatNobodyAwaits_RunsAfterTheTurnHoweverLongThatTakes()
     {
-        await using var own = await ScriptedSites.StartAsync(settings: ("Strong:CallCycleWait", "00:03:00"));
-        var (grain, calledBack) = (own.A.Grains.Script<MovedIn>(_key), new List<Task>());
+        await using var own = await ScriptedSites.StartAsync();
+        var grain = own.A.Grains.Script<MovedIn>(_key);
+        var calledBack = new List<Task>();
 
         await grain.DoAsync(async g =>
         {
@@ -71,27 +78,17 @@ public sealed class TurnTests(ScriptedSites sites) : IClassFixture<ScriptedSites
                 calledBack.Add(other.Other<MovedIn>().AskAsync(again => again.IncrementAsync()));
                 return "";
             });
-            await g.Sheet.WriteStateAsync();
+            for (var step = 0; step < 200; step++)
+            {
+                await own.B.Grains.Script<MovedIn>(_key).InterleaveAsync(_ => Task.FromResult(0));
+                own.A.Clock.Advance(TimeSpan.FromMilliseconds(10));
+            }
+
             g.Sheet.State.Count = before + 1;
         });
         await Task.WhenAll(calledBack).WaitAsync(LastResort.Limit);
 
         Assert.Equal("3", await grain.ReadAsync(g => g.Sheet.State.Count));
-    }
-
-    [Fact]
-    public async Task CallBack_AllowedByTheApplication_DoesNotWaitAndKeepsItsReentrancyId()
-    {
-        await using var own = await ScriptedSites.StartAsync(settings: ("Strong:CallCycleWait", "00:05:00"));
-
-        var isSame = await own.A.Grains.Script<MovedIn>(_key).AskAsync(async g =>
-        {
-            using var allowed = RequestContext.AllowCallChainReentrancy();
-            var id = RequestContext.ReentrancyId;
-            return await g.Other<MovedIn>().ReadAsync(_ => RequestContext.ReentrancyId == id);
-        });
-
-        Assert.Equal("True", isSame);
     }
 
     [Fact]

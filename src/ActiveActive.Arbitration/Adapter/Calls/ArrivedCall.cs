@@ -9,9 +9,7 @@ namespace ActiveActive.Arbitration;
 /// <param name="Request">Its request.</param>
 /// <param name="Caller">Who waits for it.</param>
 /// <param name="Resent">For a one-way call, how often a silo has sent it again.</param>
-/// <param name="IsCalledBack">Whether it has passed the grain's queue (<see cref="CallCycles"/>).</param>
-internal readonly record struct ArrivedCall(
-    IIncomingGrainCallContext Context, IRequest Request, Caller Caller, int Resent, bool IsCalledBack)
+internal readonly record struct ArrivedCall(IIncomingGrainCallContext Context, IRequest Request, Caller Caller, int Resent)
 {
     public const string ResentKey = "aa.strong.resent";
 
@@ -19,8 +17,7 @@ internal readonly record struct ArrivedCall(
     private const int Awaited = -1;
 
     /// <summary>Whether the running call has any of the marks that <see cref="Receive"/> takes.</summary>
-    public static bool IsMarked => RequestContext.Get(StrongGroups.NotForwarded) is not null
-        || RequestContext.Get(ResentKey) is not null || RequestContext.Get(CallCycles.ChainKey) is not null;
+    public static bool IsMarked => RequestContext.Get(StrongGroups.NotForwarded) is not null || RequestContext.Get(ResentKey) is not null;
 
     public bool AlwaysInterleaves => (Request.Options & InvokeMethodOptions.AlwaysInterleave) != 0;
 
@@ -35,7 +32,7 @@ internal readonly record struct ArrivedCall(
         var caller = (request.Options & InvokeMethodOptions.OneWay) != 0 && resent != Awaited ? Caller.Nobody
             : stays ? Caller.Router
             : CallSource.IsInSilo(context.SourceId) ? Caller.Silo : Caller.Client;
-        return new(context, request, caller, resent, CallCycles.Receive())
+        return new(context, request, caller, resent)
         {
             Sender = stays || resent != 0 ? context.SourceId : CallSource.Of(context),
         };

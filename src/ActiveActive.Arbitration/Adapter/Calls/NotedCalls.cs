@@ -9,8 +9,8 @@ using Orleans.Transactions;
 namespace ActiveActive.Arbitration;
 
 /// <summary>
-/// Makes the silo's grain calls, and notes of each whose work it is: a step of the running call (<see cref="CallEffects"/>), a link of a
-/// possible cycle (<see cref="CallCycles"/>), or work that a handover lets finish (<see cref="WorkAge"/>).
+/// Makes the silo's grain calls, and notes of each whose work it is: a step of the running call (<see cref="CallEffects"/>), or work
+/// that a handover lets finish (<see cref="WorkAge"/>).
 /// </summary>
 /// <remarks>A call that is none of these costs a few lookups; an outgoing call filter would allocate.</remarks>
 internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations activations, StartGate gate, PausedGrains? paused)
@@ -89,7 +89,6 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         if (!TransactionCalls.IsOfAnyProtocol(request)) CallEffects.Current?.BeginStep();
         var before = CapturedContext.Capture();
         HiddenContext.Show();
-        CallCycles.Forget();
         WorkAge.Forget();
         OwnLocks.Forget();
         return before;
@@ -125,9 +124,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     private Sender? SenderOf(GrainReference reference, IInvokable request)
     {
         if (reference.GrainId.IsSystemTarget()) return null;
-        var turn = CallCycles.Turn.Current;
-        var sender = new Sender(
-            CallEffects.Current, turn, turn?.Activation ?? activations.Running, TransactionContext.GetTransactionInfo());
+        var sender = new Sender(CallEffects.Current, activations.Running, TransactionContext.GetTransactionInfo());
         return (sender == default && request is not TransactionRequestBase && !HiddenContext.HasAny)
             || TransactionCalls.IsOfAnyProtocol(request) ? null : sender;
     }
@@ -143,7 +140,6 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         var effects = joined is null ? sender.Effects : null;
         var isRead = (options & InvokeMethodOptions.ReadOnly) != 0;
         if (!isRead) effects?.BeginStep();
-        using var link = sender.Turn?.Link(request);
         sender.Activation?.OnCalling(1, !isAged);
         try
         {
@@ -193,8 +189,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     }
 
     /// <summary>Whose work a call is.</summary>
-    private readonly record struct Sender(
-        CallEffects? Effects, CallCycles.Turn? Turn, StrongActivation? Activation, TransactionInfo? Attempt);
+    private readonly record struct Sender(CallEffects? Effects, StrongActivation? Activation, TransactionInfo? Attempt);
 
     private sealed class Services(IServiceProvider services) : IServiceProvider
     {

@@ -39,9 +39,7 @@ internal sealed class RedirectedCalls(
     public Attempt? TryBegin(GrainReference reference, IInvokable request, InvokeMethodOptions options)
     {
         if (Engine.StalledPeers.HasStalls || DirectCalls.MayTake(request) || Stop.HasLeft || !Engine.Pacer.TryStart()) return null;
-        var attempt = Begin(OriginOf(reference), request, options);
-        CallCycles.Send(reference.GrainId);
-        return attempt;
+        return Begin(OriginOf(reference), request, options);
     }
 
     /// <inheritdoc/>
@@ -99,7 +97,6 @@ internal sealed class RedirectedCalls(
             }
 
             CallSource.Restore(reference.GrainId, source, Contexts);
-            CallCycles.Send(reference.GrainId);
             return await orleans.InvokeMethodAsync<T>(reference, request, options).ConfigureAwait(false);
         }
         catch (ActiveActiveException refusal) when (Concerns(reference, request, refusal))
@@ -116,7 +113,6 @@ internal sealed class RedirectedCalls(
         using var passing = Stop.Pass();
         var (stays, limit) = (StrongGroups.IsNotForwarded(reference.GrainId), LimitOf(request));
         var (until, hasRunTwice) = (Engine.Now + limit, false);
-        CallCycles.GiveUp(reference.GrainId);
         for (var followed = 0; ; followed++)
         {
             Restore(request, arguments);

@@ -1,6 +1,5 @@
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Transactions;
-using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
@@ -12,7 +11,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal sealed class StrongIncomingFilter(
     IOwnership engine, GracefulStop stop, GroupHandOvers handOvers, StrongActivations activations, StrongRedirects redirects,
-    ILogger<CallCycles> cycleLog, CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
+    CallCrossings crossings, FarReads? farReads = null) : IIncomingGrainCallFilter
 {
     /// <summary>Whether a call needs no decision, as most do not.</summary>
     /// <param name="context">The call.</param>
@@ -22,8 +21,7 @@ internal sealed class StrongIncomingFilter(
         open = activations.Of(context.TargetContext);
         if (open is null) return true;
         open.HasStarted = true;
-        return open.Cycles is null && IsOpen(open) && !ArrivedCall.IsMarked
-            && context.Request is IRequest request && request.GetTarget() is not ISiteExtension;
+        return IsOpen(open) && !ArrivedCall.IsMarked && context.Request is IRequest request && request.GetTarget() is not ISiteExtension;
     }
 
     /// <inheritdoc/>
@@ -60,7 +58,7 @@ internal sealed class StrongIncomingFilter(
         var call = ArrivedCall.Receive(context, request);
         if (activation.IsRelay && farReads is not null && await farReads.TryAnswerAsync(context, request, activation.Group.Id)) return;
 
-        var ruling = IsOpen(activation) && !call.IsCalledBack ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
+        var ruling = IsOpen(activation) ? RulingKind.Serve : await FollowRulingsAsync(call, activation);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside or RulingKind.Forward)
             crossings.Count(call.Sender, context.TargetId, hasCrossed: ruling == RulingKind.Forward);
         if (ruling is RulingKind.Serve or RulingKind.ServeAside)
@@ -116,20 +114,16 @@ internal sealed class StrongIncomingFilter(
         };
     }
 
-    /// <summary>Waits until the grain's states and turns allow a call that was let in.</summary>
+    /// <summary>Waits until the grain's states allow a call that was let in.</summary>
     /// <returns>Why it cannot begin after all; null if it can.</returns>
-    private async ValueTask<ActiveActiveException?> PrepareAsync(ArrivedCall call, StrongActivation activation)
+    private static async ValueTask<ActiveActiveException?> PrepareAsync(ArrivedCall call, StrongActivation activation)
     {
         try
         {
             if (!activation.IsReady) await activation.ReadyAsync();
-            if (call is { IsCalledBack: true, AlwaysInterleaves: false } && activation.Cycles is { } cycles
-                && !await cycles.MustEnterAsync(engine, cycleLog))
-                return engine.Locator.Redirect(activation.Group.Id);
-
-            var isInDoubt = activation.IsInDoubt && !IsOfTransaction(call.Request);
-            if (isInDoubt) await activation.WhenCertainAsync();
-            if (isInDoubt || call.IsCalledBack) await activation.ReadyAsync(); // the lease may have ended during those waits
+            if (!activation.IsInDoubt || IsOfTransaction(call.Request)) return null;
+            await activation.WhenCertainAsync();
+            await activation.ReadyAsync(); // the lease may have ended during that wait
             return null;
         }
         catch (ActiveActiveException refusal)
@@ -140,8 +134,6 @@ internal sealed class StrongIncomingFilter(
 
     private static async Task RunAsync(IIncomingGrainCallContext context, StrongActivation activation, string method, bool isAwaited)
     {
-        using var turn = activation.Cycles is { } cycles ? new CallCycles.Turn(cycles) : null;
-
         // From before the call's first line, since it may be slow without awaiting anything.
         var running = isAwaited ? activation.BeginCall(method) : null;
         try

@@ -38,9 +38,6 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>The states that it keeps through storage providers; null until it uses one.</summary>
     public ActivationRecords? Records { get; private set; }
 
-    /// <summary>Null if its calls interleave anyway, or deadlock as in Orleans.</summary>
-    public CallCycles? Cycles { get; set; }
-
     /// <summary>Whether a call or a timer has reached it, so that <c>OnActivateAsync</c> is over.</summary>
     public bool HasStarted
     {

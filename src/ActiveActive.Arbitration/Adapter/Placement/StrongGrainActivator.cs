@@ -11,9 +11,6 @@ namespace ActiveActive.Arbitration;
 internal sealed class StrongGrainActivator(
     IGrainActivator grains, Type grainClass, bool takesTurns, ActivationHost host, IServiceProvider services) : IGrainActivator
 {
-    /// <summary>Grains with <c>[StrongState]</c> were released as reentrant, so their call cycles keep working.</summary>
-    private readonly bool _breaksCycles = takesTurns && StrongGrainClass.Read(grainClass).Count > 0;
-
     private readonly bool _sharesStorage = services.GetRequiredService<SharedGrains>().Of(grainClass).SharesStorage;
     private readonly bool _isResident = StrongGrainClass.IsResident(grainClass);
     private readonly Lazy<object> _relay = new(() => StrongRelay.Of(grainClass, services.GetRequiredService<RegisteredExtensions>()));
@@ -69,7 +66,6 @@ internal sealed class StrongGrainActivator(
             context.SetComponent<IGrainLease>(lease);
             context.ObservableLifecycle.Subscribe(nameof(ActivationLease), GrainLifecycleStage.First, lease);
             if (_sharesStorage || !_isResident) context.ObservableLifecycle.AddMigrationParticipant(lease);
-            if (_breaksCycles) activation.Cycles = new(activation);
             return grains.CreateInstance(context);
         }
         catch

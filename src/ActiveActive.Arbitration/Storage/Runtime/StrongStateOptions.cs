@@ -134,13 +134,6 @@ public sealed class StrongStateOptions
     /// <remarks>The group's other callers wait meanwhile. What a grain writes later is refused.</remarks>
     public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// How long a grain that takes turns may be stuck behind a call back to itself before that call is let in: 1 ms to 5 min, default
-    /// 200 ms.
-    /// </summary>
-    /// <remarks>Too short, and a call back that nobody awaits interleaves with a slow turn. Too long, and cycles are slow.</remarks>
-    public TimeSpan CallCycleWait { get; set; } = TimeSpan.FromMilliseconds(200);
-
     /// <summary>How many bytes of events a group keeps for one subscriber before it refuses more: at least 1 KiB, default 64 MiB.</summary>
     public long MaxOutboxBytes { get; set; } = 64 << 20;
 
@@ -197,7 +190,6 @@ internal sealed class StrongStateOptionsValidator : IValidateOptions<StrongState
         Range(problems, nameof(options.ServingWait), options.ServingWait, TimeSpan.Zero, TimeSpan.FromMinutes(1));
         Range(problems, nameof(options.HandOverTimeout), options.HandOverTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(5));
         Range(problems, nameof(options.DeactivationTimeout), options.DeactivationTimeout, TimeSpan.Zero, TimeSpan.FromMinutes(1));
-        Range(problems, nameof(options.CallCycleWait), options.CallCycleWait, TimeSpan.FromMilliseconds(1), TimeSpan.FromMinutes(5));
         Range(problems, nameof(options.MaxOutboxBytes), options.MaxOutboxBytes, 1 << 10, long.MaxValue);
         Range(problems, nameof(options.ParkEventsAfter), options.ParkEventsAfter, TimeSpan.Zero, TimeSpan.FromDays(30));
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
