@@ -165,6 +165,8 @@ MUTANTS = [
            "sender == Deactivations", "!MUTANT && CODE"),
     Mutant("S9-ticks-after-a-handover", "Race_GroupIsHandedOverAfterAReminder", f"{STRONG}/Core/Admission/GroupAdmission.cs",
            "IsServedBy(holder, silo, now)", "(MUTANT || CODE)"),
+    Mutant("S9-takes-an-outdated-handle", "Handle_FromBeforeTheLastRegistration", f"{STRONG}/Core/Reminders/ReminderAgenda.cs",
+           "Version is not null && handle", "!MUTANT && CODE"),
     Mutant("S12-forgets-a-slow-call", "Race_EarlierCallIsSlowToComeBack", f"{STRONG}/Core/Admission/Departure.cs",
            "(null, !IsEarlier(call))", "(MUTANT ? _lookedAt : null, !IsEarlier(call))"),
     Mutant("S16-replays-into-the-snapshot", "Activation_AfterASnapshot", f"{SILO}/Journals/EventJournal.cs",

@@ -53,6 +53,8 @@ internal static class SiloInternals
 
     private static FieldInfo GrainOfReminder => field ??= Field(TypeOf("Reminders", "ReminderData"), nameof(GrainId));
 
+    private static FieldInfo ETagOfReminder => field ??= Field(TypeOf("Reminders", "ReminderData"), "ETag");
+
     /// <summary>The version of the interface that its caller has.</summary>
     public static ushort VersionOf(IIncomingGrainCallContext call) =>
         call.GetType() == Invoker ? VersionOfInvoker(call) : throw Changed("the context of a call");
@@ -90,6 +92,10 @@ internal static class SiloInternals
         reminder.GetType() == GrainOfReminder.DeclaringType && GrainOfReminder.GetValue(reminder) is GrainId { IsDefault: false } grain
             ? grain
             : null;
+
+    /// <summary>The ETag in one of Orleans' own handles; null for any other handle.</summary>
+    public static string? ETagOf(object reminder) =>
+        reminder.GetType() == ETagOfReminder.DeclaringType ? (string?)ETagOfReminder.GetValue(reminder) : null;
 
     /// <summary>Removes an entry of the request context also for the code that is waiting for the running method.</summary>
     public static bool RemoveInPlace(string key) => RequestContext.Entries is Dictionary<string, object> entries && entries.Remove(key);

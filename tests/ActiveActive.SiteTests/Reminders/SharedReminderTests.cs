@@ -55,6 +55,73 @@ public sealed class SharedReminderTests(SharedReminderTests.WithService world) :
         Assert.Equal("", await grain.AskAsync(g => g.NamesAsync()));
     }
 
+    [Fact]
+    public async Task Handle_FromBeforeTheLastRegistration_RemovesNothingAndFailsAsInOrleans()
+    {
+        await B.Script<RemindedLocal>(_key).DoAsync(CheckAsync);
+        await B.Script<RemindedPlain>(_key).DoAsync(CheckAsync);
+
+        static async Task CheckAsync(Reminded grain)
+        {
+            IGrainReminder[] outdated =
+                [await grain.RegisterOrUpdateReminder("due", Day, Day), (await grain.GetReminder("due"))!, .. await grain.GetReminders()];
+            var current = await grain.RegisterOrUpdateReminder("due", Day, Day);
+
+            foreach (var handle in outdated) await Assert.ThrowsAsync<ReminderException>(() => grain.UnregisterReminder(handle));
+            Assert.Equal("due", await grain.NamesAsync());
+
+            await grain.UnregisterReminder(current);
+            await grain.UnregisterReminder(outdated[0]);
+            Assert.Equal("", await grain.NamesAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Handle_OfAReminderThatHasFired_StillUnregisters()
+    {
+        var grain = B.Script<RemindedPlain>(_key);
+        IGrainReminder handle = null!;
+        await grain.DoAsync(async g => handle = await g.RegisterOrUpdateReminder("fired", TimeSpan.Zero, Often));
+        await RingAsync(_key, "fired", 2);
+
+        await grain.DoAsync(g => g.UnregisterReminder(handle));
+
+        Assert.Equal("", await grain.AskAsync(g => g.NamesAsync()));
+    }
+
+    [Fact]
+    public async Task Handle_OfOrleansServiceItself_IsOutdatedByALaterRegistration()
+    {
+        var grain = B.Script<RemindedMerging>(_key);
+        IGrainReminder handle = null!;
+        await grain.DoAsync(async g => handle = await new ServiceClient(g.Services).SetAsync(g.GetGrainId()));
+        await grain.DoAsync(g => g.RegisterOrUpdateReminder("direct", Day, Day));
+
+        await Assert.ThrowsAsync<ReminderException>(() => grain.DoAsync(g => g.UnregisterReminder(handle)));
+    }
+
+    [Fact]
+    public async Task HandleAndReminder_OfAReleaseWithoutVersions_StillWork()
+    {
+        await B.Script<RemindedPlain>(_key).DoAsync(async g =>
+        {
+            await g.RegisterOrUpdateReminder("new", Day, Day);
+            await g.UnregisterReminder(new StrongGrainReminder("new"));
+
+            await SetAsBeforeAsync(g, "old");
+            await g.UnregisterReminder((await g.GetReminder("old"))!);
+            Assert.Equal("", await g.NamesAsync());
+
+            await SetAsBeforeAsync(g, "old");
+            var outdated = await g.GetReminder("old");
+            await g.RegisterOrUpdateReminder("old", Day, Day);
+            await Assert.ThrowsAsync<ReminderException>(() => g.UnregisterReminder(outdated!));
+        });
+
+        static Task SetAsBeforeAsync(Reminded grain, string name) => grain.Services.GetRequiredService<OrleansReminders>()
+            .GroupOf(grain.GetGrainId()).SetAsync(grain.GetGrainId(), name, Day, Day, home: "");
+    }
+
     [Theory]
     [InlineData("x", -1, 1000)]
     [InlineData("x", 1000, -1)]

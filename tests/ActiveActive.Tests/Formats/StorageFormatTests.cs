@@ -34,7 +34,7 @@ public sealed class StorageFormatTests
     {
         var states = ActiveActive.Store.StateCodec.Of(Services);
         var handles = new Handles { Position = new EventSequenceTokenV2(7, 2), Reminder = new StrongGrainReminder("daily") };
-        Capture.Holds("state-handles", 1, states.Write(handles), bytes => states.Read<Handles>(bytes)!.ToString(), handles.ToString());
+        Capture.Holds("state-handles", 2, states.Write(handles), bytes => states.Read<Handles>(bytes)!.ToString(), handles.ToString());
     }
 
     [Fact]

@@ -125,13 +125,24 @@ internal sealed class GroupReminders
     }
 
     /// <summary>Removes a reminder. Durable when it returns.</summary>
-    public Task RemoveAsync(string key)
+    /// <param name="key">The reminder.</param>
+    /// <param name="version">That of the caller's handle; null for any.</param>
+    /// <exception cref="ReminderException">The handle is outdated, and the reminder stays.</exception>
+    public Task RemoveAsync(string key, int? version = null)
     {
         lock (_gate)
         {
             return _places.Has(key)
-                ? ChangeAsync(key, TableAt(_places.Enter(key, isOfFirstRelease: true)), table => table.Without(key))
+                ? ChangeAsync(key, TableAt(_places.Enter(key, isOfFirstRelease: true)), Remove)
                 : Task.CompletedTask;
+        }
+
+        ReminderTable Remove(ReminderTable table)
+        {
+            if (table.Reminders.GetValueOrDefault(key)?.Outdates(version) != true) return table.Without(key);
+            var (grain, name) = ReminderTable.Read(key);
+            throw new ReminderException(
+                $"reminder '{name}' of {grain} stays: it was registered again after this handle was made. Use GetReminder for a new one.");
         }
     }
 

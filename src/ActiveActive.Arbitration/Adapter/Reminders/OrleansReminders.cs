@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans;
@@ -29,16 +31,18 @@ internal sealed class OrleansReminders(ISiloContext engine, StrongGrains strong,
             throw new ArgumentException(
                 $"reminder '{reminderName}' has the period {period}: use {_shortest} or more (ReminderOptions.MinimumReminderPeriod).",
                 nameof(period));
-        await SetAsync(callingGrainId, reminderName, dueTime, period);
-        return HandleOf(callingGrainId, reminderName);
+        return await SetAsync(callingGrainId, reminderName, dueTime, period);
     }
 
     /// <summary>Sets a reminder, however short its period.</summary>
-    public Task SetAsync(GrainId grain, string reminderName, TimeSpan dueTime, TimeSpan period)
+    public async Task<StrongGrainReminder> SetAsync(GrainId grain, string reminderName, TimeSpan dueTime, TimeSpan period)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(period, TimeSpan.Zero);
         CheckName(reminderName);
-        return GroupOf(grain).SetAsync(grain, reminderName, dueTime, period, HomeOf(grain));
+        // A count would begin again after a removal, and match an old handle.
+        var version = RandomNumberGenerator.GetInt32(StrongReminder.NoVersion + 1, int.MaxValue);
+        await GroupOf(grain).SetAsync(grain, reminderName, dueTime, period, HomeOf(grain), version);
+        return new(reminderName) { Grain = grain.ToString(), Version = version };
     }
 
     /// <summary>The <see cref="StrongReminder.Home"/> of what a grain sets in this site.</summary>
@@ -50,21 +54,21 @@ internal sealed class OrleansReminders(ISiloContext engine, StrongGrains strong,
         ArgumentNullException.ThrowIfNull(reminder);
         CheckName(reminder.ReminderName);
         var grain = StrongGrainReminder.GrainOf(reminder) ?? callingGrainId;
-        return GroupOf(grain).RemoveAsync(grain, reminder.ReminderName);
+        return GroupOf(grain).RemoveAsync(grain, reminder.ReminderName, StrongGrainReminder.VersionOf(reminder));
     }
 
     /// <inheritdoc/>
     public async Task<IGrainReminder?> GetReminder(GrainId callingGrainId, string reminderName)
     {
         CheckName(reminderName);
-        return await GroupOf(callingGrainId).FindAsync(callingGrainId, reminderName) is [var name] ? HandleOf(callingGrainId, name) : null;
+        return (await FindAsync(callingGrainId, reminderName)).SingleOrDefault();
     }
 
     /// <inheritdoc/>
-    public async Task<List<IGrainReminder>> GetReminders(GrainId callingGrainId) =>
-        [.. (await GroupOf(callingGrainId).FindAsync(callingGrainId, null)).Select(name => HandleOf(callingGrainId, name))];
+    public async Task<List<IGrainReminder>> GetReminders(GrainId callingGrainId) => [.. await FindAsync(callingGrainId, null)];
 
-    private static StrongGrainReminder HandleOf(GrainId grain, string name) => new(name) { Grain = grain.ToString() };
+    private async Task<IEnumerable<StrongGrainReminder>> FindAsync(GrainId grain, string? name) =>
+        (await GroupOf(grain).FindAsync(grain, name, withVersions: true)).Select(listed => StrongGrainReminder.FromListed(grain, listed));
 
     private static void CheckName(string reminderName)
     {
@@ -96,14 +100,46 @@ internal sealed class OrleansReminders(ISiloContext engine, StrongGrains strong,
 [GenerateSerializer, Immutable, Alias("aa.StrongGrainReminder")]
 internal sealed record StrongGrainReminder([property: Id(0)] string ReminderName) : IGrainReminder
 {
+    private const string ETagPrefix = "strong";
+
     /// <summary>The id of its grain; null in the handles of older releases.</summary>
     [Id(1)]
     public string? Grain { get; init; }
+
+    /// <summary>See <see cref="StrongReminder.Version"/>. Null in the handles of 0.3.0, which unregister any version.</summary>
+    [Id(2)]
+    public int? Version { get; init; }
+
+    /// <summary>A reminder's name with its version, as the holder lists it. A holder of 0.3.0 lists the name alone.</summary>
+    public static string Listed(string name, int? version) =>
+        string.Create(CultureInfo.InvariantCulture, $"{name}{ReminderTable.Separator}{version ?? StrongReminder.NoVersion}");
+
+    public static StrongGrainReminder FromListed(GrainId grain, string listed)
+    {
+        var parts = listed.Split(ReminderTable.Separator);
+        return new(parts[0]) { Grain = grain.ToString(), Version = parts is [_, var version] ? ParseVersion(version) : null };
+    }
+
+    /// <summary>What Orleans' service puts into its own handle for the same reminder.</summary>
+    public static string ETagOf(IGrainReminder handle) => string.Create(CultureInfo.InvariantCulture, $"{ETagPrefix}{VersionOf(handle)}");
+
+    /// <summary>The version of one of our handles, or of Orleans'; null if it has none.</summary>
+    public static int? VersionOf(IGrainReminder handle) =>
+        handle is StrongGrainReminder own ? own.Version : VersionIn(SiloInternals.ETagOf(handle));
+
+    /// <summary>An ETag of the application's table stands for the reminder as it was imported.</summary>
+    public static int? VersionIn(string? eTag)
+    {
+        if (eTag is null) return null;
+        return eTag.StartsWith(ETagPrefix, StringComparison.Ordinal) ? ParseVersion(eTag[ETagPrefix.Length..]) : StrongReminder.NoVersion;
+    }
 
     /// <summary>Whose reminder a handle is for, if it says so: any grain may use it. Orleans' own class is internal.</summary>
     public static GrainId? GrainOf(IGrainReminder handle) =>
         handle is StrongGrainReminder { Grain: { } own } ? GrainId.Parse(own)
         : SiloInternals.GrainOf(handle);
+
+    private static int? ParseVersion(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var version) ? version : null;
 }
 
 /// <summary>Orleans' own reminders in a silo that has no strong state: refused at the first call, by name.</summary>

@@ -13,7 +13,7 @@ internal sealed record ReminderTable
     public const int MaxNameLength = 1024;
 
     /// <summary>Between a grain's id and a reminder's name; in neither of them.</summary>
-    private const char Separator = '\u001f';
+    public const char Separator = '\u001f';
 
     /// <summary>By <see cref="Key"/>.</summary>
     public ImmutableDictionary<string, StrongReminder> Reminders { get; init; } = ImmutableDictionary<string, StrongReminder>.Empty;

@@ -13,8 +13,6 @@ internal sealed class StandInReminderTable(
     IReminderTable original, [FromKeyedServices(ReminderTimeProviderNames.Reminders)] TimeProvider time, IServiceProvider services)
     : IReminderTable
 {
-    private const string ETag = "strong";
-
     private volatile bool _hasShown;
     private volatile bool _hasHidden;
     private int _rangesRead;
@@ -56,13 +54,13 @@ internal sealed class StandInReminderTable(
 
     /// <inheritdoc/>
     public async Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken) => await IsStrongAsync(grainId)
-        ? new((await Strong.GetReminders(grainId)).Select(reminder => RowOf(grainId, reminder.ReminderName)))
+        ? new((await Strong.GetReminders(grainId)).Select(reminder => RowOf(grainId, reminder)))
         : await original.ReadRows(grainId, cancellationToken);
 
     /// <inheritdoc/>
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken) =>
         !await IsStrongAsync(grainId) ? await original.ReadRow(grainId, reminderName, cancellationToken)
-        : await Strong.GetReminder(grainId, reminderName) is null ? null : RowOf(grainId, reminderName);
+        : await Strong.GetReminder(grainId, reminderName) is { } reminder ? RowOf(grainId, reminder) : null;
 
     /// <inheritdoc/>
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
@@ -75,9 +73,9 @@ internal sealed class StandInReminderTable(
         }
 
         var dueIn = entry.StartAt - time.GetUtcNow().UtcDateTime;
-        await Strong.SetAsync(entry.GrainId, entry.ReminderName, dueIn > TimeSpan.Zero ? dueIn : TimeSpan.Zero, entry.Period);
+        var handle = await Strong.SetAsync(entry.GrainId, entry.ReminderName, dueIn > TimeSpan.Zero ? dueIn : TimeSpan.Zero, entry.Period);
         entry.StartAt = DateTime.MaxValue; // the service goes on to schedule this very object
-        return ETag;
+        return StrongGrainReminder.ETagOf(handle);
     }
 
     /// <inheritdoc/>
@@ -89,7 +87,7 @@ internal sealed class StandInReminderTable(
             if (!await MayMissImportAsync(grainId)) return isRemoved;
         }
 
-        await Strong.UnregisterReminder(grainId, new StrongGrainReminder(reminderName));
+        await Strong.UnregisterReminder(grainId, new StrongGrainReminder(reminderName) { Version = StrongGrainReminder.VersionIn(eTag) });
         return true;
     }
 
@@ -108,7 +106,8 @@ internal sealed class StandInReminderTable(
     Task IReminderTable.TestOnlyClearTable() => original.TestOnlyClearTable();
 
     /// <summary>The service only makes a handle of it.</summary>
-    private static ReminderEntry RowOf(GrainId grain, string name) => new() { GrainId = grain, ReminderName = name, ETag = ETag };
+    private static ReminderEntry RowOf(GrainId grain, IGrainReminder handle) =>
+        new() { GrainId = grain, ReminderName = handle.ReminderName, ETag = StrongGrainReminder.ETagOf(handle) };
 
     private async Task<bool> IsStrongAsync(GrainId grain) => Shared.Includes(grain) && await Shared.HaveLeftAsync();
 

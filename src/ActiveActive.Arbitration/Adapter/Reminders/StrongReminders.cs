@@ -118,32 +118,37 @@ internal sealed partial class StrongReminders : IStrongReminders, ILifecyclePart
     /// <param name="dueIn">Delay of the first tick.</param>
     /// <param name="period">Interval between later ticks.</param>
     /// <param name="home">See <see cref="StrongReminder.Home"/>.</param>
-    public async Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string? home = null)
+    /// <param name="version">See <see cref="StrongReminder.Version"/>.</param>
+    public async Task SetAsync(GrainId grain, string name, TimeSpan dueIn, TimeSpan period, string? home = null, int? version = null)
     {
         var wait = (long)dueIn.TotalMilliseconds;
-        var reminder = new StrongReminder(Now + wait, ReminderBeat.PeriodOf(period), wait) { Home = home };
+        var reminder = new StrongReminder(Now + wait, ReminderBeat.PeriodOf(period), wait) { Home = home, Version = version };
         await ChangeAsync(grain, reminders => reminders.SetAsync(ReminderTable.Key(grain, name), reminder));
         if (dueIn < LookEvery) Wake();
     }
 
     /// <summary>Removes a reminder, imported yet or not, of a grain whose group this silo holds.</summary>
-    public Task RemoveAsync(GrainId grain, string name) => ChangeAsync(grain, async reminders =>
+    public Task RemoveAsync(GrainId grain, string name, int? version = null) => ChangeAsync(grain, async reminders =>
     {
         var key = ReminderTable.Key(grain, name);
         if (_import is not null) await reminders.BarImportAsync(key, index => _import.IsPending(index, grain));
-        await reminders.RemoveAsync(key);
+        await reminders.RemoveAsync(key, version);
     });
 
     /// <summary>Names of the reminders of a grain whose group this silo holds.</summary>
     /// <param name="grain">The grain.</param>
     /// <param name="name">The one name to look for; null for all.</param>
-    public async Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name)
+    /// <param name="withVersions">Whether each is a <see cref="StrongGrainReminder.Listed"/> name.</param>
+    public async Task<IReadOnlyList<string>> FindAsync(GrainId grain, string? name, bool withVersions)
     {
         var reminders = await OpenAsync(Engine.GroupOf(grain));
         var key = ReminderTable.Key(grain, name ?? string.Empty);
         if (_import is not null && !IsKnown() && await _import.CompleteAsync(reminders, grain) is { } problem && !IsKnown())
             throw new SiteUnavailableException($"the reminders of {grain} are not all imported yet: {problem}");
-        return name is null ? reminders.NamesOf(key) : reminders.Find(key) is null ? [] : [name];
+        var names = name is null ? reminders.NamesOf(key) : reminders.Find(key) is null ? [] : [name];
+        return withVersions ? [.. names.Select(WithVersion)] : names;
+
+        string WithVersion(string found) => StrongGrainReminder.Listed(found, reminders.Find(ReminderTable.Key(grain, found))?.Version);
 
         bool IsKnown() => name is not null && (reminders.Find(key) is not null || reminders.Index.Removed?.Contains(key) == true);
     }

@@ -139,6 +139,18 @@ internal readonly record struct ReminderTick(string Key, StrongReminder Kept, St
 internal sealed record StrongReminder(
     long DueAt, long Period, long? DueIn = null, long? First = null, string? Cron = null, string? Zone = null, string? Home = null)
 {
+    /// <summary>The version in the handle of a reminder that has none.</summary>
+    public const int NoVersion = 0;
+
+    /// <summary>
+    /// Tells one registration from the next, as Orleans' ETag does. Null if it was imported, or if a silo of 0.3.0 has set or fired it.
+    /// </summary>
+    public int? Version { get; init; }
+
+    /// <summary>Whether it is known to have been registered again since a handle was made.</summary>
+    /// <param name="handle">The handle's version; null if it has none.</param>
+    public bool Outdates(int? handle) => Version is not null && handle is not null && Version != handle;
+
     public bool HasSameScheduleAs(StrongReminder? other) =>
         other is not null && (Cron, Zone, Period) == (other.Cron, other.Zone, other.Period);
 }
