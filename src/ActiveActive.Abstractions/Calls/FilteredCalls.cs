@@ -5,15 +5,21 @@ using Orleans.Serialization.Invocation;
 namespace ActiveActive;
 
 /// <summary>Runs the outgoing filters once around a whole call, with all its redirects and waits (S31).</summary>
-internal sealed class FilteredCalls(IGrainReferenceRuntime calls, IOutgoingGrainCallFilter[] filters, Func<IGrainContext?> caller)
+internal sealed class FilteredCalls(
+    IGrainReferenceRuntime calls, IOutgoingGrainCallFilter[] filters, IOutgoingGrainCallFilter[] ofOwnCalls, Func<IGrainContext?>? caller)
     : IGrainReferenceRuntime
 {
-    private readonly IOutgoingGrainCallFilter[] _ofOwnCalls = Array.FindAll(filters, OwnCalls.AreSeenBy);
-
-    public static IGrainReferenceRuntime Around(
+    /// <summary>In a silo, the application's filters see none of our calls.</summary>
+    public static IGrainReferenceRuntime InSilo(
         IGrainReferenceRuntime calls, IServiceProvider services, Func<IGrainContext?>? caller = null) =>
         services.GetServices<IOutgoingGrainCallFilter>().ToArray() is [_, ..] filters
-            ? new FilteredCalls(calls, filters, caller ?? (static () => null))
+            ? new FilteredCalls(calls, filters, Array.FindAll(filters, OwnCalls.AreSeenBy), caller)
+            : calls;
+
+    /// <summary>In a client they see ours too, so that they can add what the silos' incoming filters demand.</summary>
+    public static IGrainReferenceRuntime InClient(IGrainReferenceRuntime calls, IServiceProvider services) =>
+        services.GetServices<IOutgoingGrainCallFilter>().ToArray() is [_, ..] filters
+            ? new FilteredCalls(calls, filters, filters, caller: null)
             : calls;
 
     public async ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -35,7 +41,7 @@ internal sealed class FilteredCalls(IGrainReferenceRuntime calls, IOutgoingGrain
 
     private async Task<Response> RunAsync(GrainReference reference, IInvokable request, Func<Task<Response>> send)
     {
-        var call = new OutgoingCall(reference, request, caller(), OwnCalls.Includes(request) ? _ofOwnCalls : filters, send);
+        var call = new OutgoingCall(reference, request, caller?.Invoke(), OwnCalls.Includes(request) ? ofOwnCalls : filters, send);
         await call.Invoke().ConfigureAwait(false);
         return call.Response!;
     }

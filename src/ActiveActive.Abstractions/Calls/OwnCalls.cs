@@ -3,7 +3,7 @@ using Orleans.Serialization.Invocation;
 
 namespace ActiveActive;
 
-/// <summary>Tells the platform's calls and call filters from the application's, which see none of ours (S31).</summary>
+/// <summary>Tells the platform's calls and call filters from the application's, which see none that a silo makes (S31).</summary>
 internal static class OwnCalls
 {
     private static readonly string[] Libraries =

@@ -183,7 +183,6 @@ internal sealed partial class ClusterConnection : IAsyncDisposable
             });
             _registration.Configure(client);
             client.Services.PostConfigure<ClientConnectionOptions>(o => o.ConfigureConnection(last => last.Use(gateways.WatchWrites)));
-            ClusterFilters.Restrict(client.Services);
             _observers.Streams.AddTo(client.Services, this);
             client.AddOutgoingGrainCallFilter(_silos);
             client.AddOutgoingGrainCallFilter(deadline);

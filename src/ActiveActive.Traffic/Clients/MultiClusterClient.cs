@@ -205,7 +205,7 @@ internal sealed class MultiClusterClient : IMultiClusterClient, IClusterClient, 
             ServiceDescriptor.Singleton(ClientInternals.Details, client => ClientInternals.DetailsWith(ClientIds.New(), client)));
         builder.Services.AddSingleton<RoutingRuntime>();
         builder.Services.AddSingleton<IGrainReferenceRuntime>(services =>
-            FilteredCalls.Around(services.GetRequiredService<RoutingRuntime>(), services));
+            FilteredCalls.InClient(services.GetRequiredService<RoutingRuntime>(), services));
         return builder.Build();
     }
 }

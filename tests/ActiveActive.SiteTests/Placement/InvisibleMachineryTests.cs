@@ -61,7 +61,8 @@ public sealed class InvisibleMachineryTests
 
     private Task NoteAsync(string where, IGrainCallContext call)
     {
-        if (!OrleansRegistrations.IsOrleans(call.Request.GetInterfaceType().Assembly))
+        var isOursFromOutside = OwnCalls.Includes(call.Request) && (where == "front" || !CallSource.IsInSilo(call.SourceId));
+        if (!isOursFromOutside && !OrleansRegistrations.IsOrleans(call.Request.GetInterfaceType().Assembly))
             _seen.Enqueue(Describe($"{where} {call.MethodName}"));
         return call.Invoke();
     }

@@ -24,7 +24,7 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
     {
         var activations = services.GetRequiredService<StrongActivations>();
         var noted = new NotedCalls(calls, activations, services.GetRequiredService<StartGate>(), services.GetService<PausedGrains>());
-        return FilteredCalls.Around(noted, services, () => activations.RunningContext);
+        return FilteredCalls.InSilo(noted, services, () => activations.RunningContext);
     }
 
     /// <summary>

@@ -77,7 +77,7 @@ internal sealed partial class StrongCallHandler(
             if (invokable.GetArgument(i) is CancellationToken)
                 invokable.SetArgument(i, isOneWay ? CancellationToken.None : request.CancelledByCaller);
         Observers.TranslateArguments(invokable, request.From, call.Target);
-        var sender = call.Kind == CallTarget.Unstated ? FilteredCalls.Around(Unfiltered, services) : Unfiltered;
+        var sender = call.Kind == CallTarget.Unstated ? FilteredCalls.InSilo(Unfiltered, services) : Unfiltered;
         if (FindMismatch(call, request.From) is { } refusal) return Encode(StrongRefusals.ResponseTo(invokable, refusal));
 
         using var passing = Stop.Pass();
