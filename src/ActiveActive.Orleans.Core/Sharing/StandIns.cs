@@ -51,7 +51,7 @@ internal sealed class StandIns
             var grains = silo.GetRequiredService<SharedGrains>();
             return original is null or StandInStorage or StrongGrainStorage || !grains.SharesStorage
                 || grains.Options.KeepProviders.Contains(DeclaredState.ProviderOf(name))
-                    ? original! : new StandInStorage(DeclaredState.ProviderOf(name), original, silo);
+                    ? original! : StandInStorage.Cover(DeclaredState.ProviderOf(name), original, silo);
         }
     }
 
