@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.GrainReferences;
 
 namespace ActiveActive;
 
@@ -48,6 +49,19 @@ internal static class OrleansRegistrations
         (IGrainReferenceRuntime)ActivatorUtilities.CreateInstance(
             services, OrleansMembers.TypeOf("Core", "Runtime.GrainReferenceRuntime"), filters);
 
+    /// <summary>
+    /// Gives Orleans' references another runtime. The registered <see cref="IGrainReferenceRuntime"/> stays Orleans' own, because Orleans'
+    /// <c>IGrainFactory</c> accepts no other.
+    /// </summary>
+    public static void CallThrough(IServiceCollection services, Func<IServiceProvider, IGrainReferenceRuntime> runtime)
+    {
+        for (var i = 0; i < services.Count; i++)
+            if (services[i] is { IsKeyedService: false } made && made.RegisteredClass() is { } orleans
+                && made.ServiceType == typeof(IGrainReferenceActivatorProvider))
+                services[i] = ServiceDescriptor.Singleton(provider =>
+                    (IGrainReferenceActivatorProvider)ActivatorUtilities.CreateInstance(new WithRuntime(provider, runtime), orleans));
+    }
+
     /// <summary>Where a storage provider may keep its serializer.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type? provider) => provider is null ? []
         : provider.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Concat(FieldsOf(provider.BaseType));
@@ -57,4 +71,12 @@ internal static class OrleansRegistrations
 
     private static IEnumerable<object?> HeldBy(Delegate? closure) =>
         closure?.Target?.GetType().GetFields().Select(held => held.GetValue(closure.Target)) ?? [];
+
+    private sealed class WithRuntime(IServiceProvider services, Func<IServiceProvider, IGrainReferenceRuntime> runtime) : IServiceProvider
+    {
+        public object? GetService(Type serviceType) =>
+            serviceType == typeof(IGrainReferenceRuntime) ? runtime(services)
+            : serviceType == typeof(IServiceProvider) ? this
+            : services.GetService(serviceType);
+    }
 }

@@ -2,7 +2,9 @@ using ActiveActive.Silo.InMemory;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Orleans.CodeGeneration;
 using Orleans.Configuration;
+using Orleans.Serialization.Invocation;
 using Orleans.TestingHost;
 
 namespace ActiveActive.Testing;
@@ -13,7 +15,15 @@ namespace ActiveActive.Testing;
 /// </summary>
 internal sealed class ClientRedirects(IOptions<ClientMessagingOptions> messaging) : IOutgoingGrainCallFilter
 {
-    public static void AddTo(IServiceCollection services) => services.AddSingleton<IOutgoingGrainCallFilter, ClientRedirects>();
+    public static void AddTo(IServiceCollection services)
+    {
+        services.AddSingleton<IOutgoingGrainCallFilter, ClientRedirects>();
+        OrleansRegistrations.CallThrough(services, client =>
+        {
+            var orleans = client.GetRequiredService<IGrainReferenceRuntime>();
+            return client.GetServices<IOutgoingGrainCallFilter>().Count() == 1 ? new CancellationCheck(orleans) : orleans;
+        });
+    }
 
     public async Task Invoke(IOutgoingGrainCallContext context)
     {
@@ -37,5 +47,27 @@ internal sealed class ClientRedirects(IOptions<ClientMessagingOptions> messaging
     internal sealed class Configurator : IClientBuilderConfigurator
     {
         public void Configure(IConfiguration configuration, IClientBuilder clientBuilder) => AddTo(clientBuilder.Services);
+    }
+
+    /// <summary>Orleans throws at once for a cancelled call only if the client has no filter, and ours must not count as one.</summary>
+    private sealed class CancellationCheck(IGrainReferenceRuntime orleans) : IGrainReferenceRuntime
+    {
+        public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+            orleans.InvokeMethodAsync<T>(reference, Checked(request), options);
+
+        public ValueTask InvokeMethodAsync(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+            orleans.InvokeMethodAsync(reference, Checked(request), options);
+
+        public void InvokeMethod(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
+            orleans.InvokeMethod(reference, Checked(request), options);
+
+        public object Cast(IAddressable grain, Type interfaceType) => orleans.Cast(grain, interfaceType);
+
+        /// <summary>A transaction's request is a filter itself.</summary>
+        private static IInvokable Checked(IInvokable request)
+        {
+            if (request is not IOutgoingGrainCallFilter) request.GetCancellationToken().ThrowIfCancellationRequested();
+            return request;
+        }
     }
 }

@@ -12,6 +12,8 @@ public sealed class TestClusterTests
         await cluster.DeployAsync();
 
         var visits = await ClusterChecks.UseAsync(cluster.Client, cluster.DeactivateAsync);
+        var management = cluster.Client.GetGrain<IManagementGrain>(0);
+        Assert.Throws<OperationCanceledException>(() => management.GetActiveGrains(default, new(canceled: true)).AsTask().Ignore());
         await cluster.StopAllSilosAsync();
 
         Assert.All(visits, visit => Assert.Contains(visit.Activation, VisitGrain.Deactivated));

@@ -1,7 +1,6 @@
 using ActiveActive.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.CodeGeneration;
-using Orleans.GrainReferences;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
 using Orleans.Transactions;
@@ -27,19 +26,9 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
         return FilteredCalls.InSilo(noted, services, () => activations.RunningContext);
     }
 
-    /// <summary>
-    /// Makes references use it. The silo's <see cref="IGrainReferenceRuntime"/> stays Orleans' own, because Orleans' <c>IGrainFactory</c>
-    /// accepts no other.
-    /// </summary>
-    /// <param name="references">Services that create Orleans' references and supply their runtime.</param>
-    public static void MakeReferences(IServiceCollection references)
-    {
-        for (var i = 0; i < references.Count; i++)
-            if (references[i] is { IsKeyedService: false } made && made.RegisteredClass() is { } orleans
-                && made.ServiceType == typeof(IGrainReferenceActivatorProvider))
-                references[i] = ServiceDescriptor.Singleton(
-                    provider => (IGrainReferenceActivatorProvider)ActivatorUtilities.CreateInstance(new Services(provider), orleans));
-    }
+    /// <summary>Makes Orleans' own references use it.</summary>
+    public static void MakeReferences(IServiceCollection services) =>
+        OrleansRegistrations.CallThrough(services, silo => Around(silo.GetRequiredKeyedService<IGrainReferenceRuntime>(Unfiltered), silo));
 
     /// <inheritdoc/>
     public ValueTask<T?> InvokeMethodAsync<T>(GrainReference reference, IInvokable request, InvokeMethodOptions options) =>
@@ -190,15 +179,6 @@ internal sealed class NotedCalls(IGrainReferenceRuntime calls, StrongActivations
 
     /// <summary>Whose work a call is.</summary>
     private readonly record struct Sender(CallEffects? Effects, StrongActivation? Activation, TransactionInfo? Attempt);
-
-    private sealed class Services(IServiceProvider services) : IServiceProvider
-    {
-        public object? GetService(Type serviceType) =>
-            serviceType == typeof(IGrainReferenceRuntime)
-                ? Around(services.GetRequiredKeyedService<IGrainReferenceRuntime>(Unfiltered), services)
-            : serviceType == typeof(IServiceProvider) ? this
-            : services.GetService(serviceType);
-    }
 }
 
 /// <summary>
