@@ -293,6 +293,8 @@ MUTANTS = [
            "state.IsSiteLocal &&", "!MUTANT && CODE"),
     Mutant("O11-lets-a-factorys-rows-come-back", "Export_ToADatabaseThatTheSitesNoLongerRead", f"{SILO}/Export/OldRows.cs",
            "else NameUndeclared(step);", "else if (!MUTANT) NameUndeclared(step);"),
+    Mutant("S12-cuts-a-slow-save-off", "OnDeactivate_IsSlowButWithinOrleansTimeout", f"{STRONG}/Core/Admission/Departure.cs",
+           "(isSaving || atGuests > 0)", "!MUTANT && CODE"),
     Mutant("S12-migrates-for-a-silo", "Relay_BesideTheHolder", f"{STRONG}/Core/Admission/GroupAdmission.cs",
            "call is { IsFromSilo: true, Caller: not Caller.Nobody }", "!MUTANT && CODE"),
     Mutant("S12-keeps-its-own-stale-address", "Relay_ThatHasWithdrawn", f"{STRONG}/Adapter/Placement/RelayLife.cs",

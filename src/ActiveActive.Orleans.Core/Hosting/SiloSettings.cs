@@ -206,6 +206,8 @@ public sealed record SiloSettings(
             store.CommandTimeout =
                 TimeSpan.FromSeconds(Math.Clamp(silo.ResponseTimeout.TotalSeconds / 2, 2, Stalls.Tolerance.TotalSeconds));
 
+        strong.WaitsForSaves = IsUnset("Strong:DeactivationTimeout");
+
         // Only part of the host's shutdown timeout: connections and the site link need time too.
         if (!IsUnset("Silo:ShutdownTimeout")) strong.HandOverTimeout = silo.ShutdownTimeout / 2;
         if (sharing.Default != SharingMode.Strong) return;

@@ -1,6 +1,9 @@
 using System.ComponentModel;
+using ActiveActive.Arbitration;
 using ActiveActive.Operations;
 using ActiveActive.Protocol.Ownership;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
 
@@ -13,6 +16,9 @@ internal static class StrongHosting
             return silo.RefuseStrongState("this silo has no arbiter, so nobody owns strong state here: set Arbiter:Kind.");
         var section = settings.Strong;
         settings.FarSite.AddTo(silo);
+        if (section.WaitsForSaves)
+            silo.Services.AddOptions<StrongStateOptions>()
+                .Configure<IOptions<GrainCollectionOptions>>((options, orleans) => options.SaveTimeout = orleans.Value.DeactivationTimeout);
         return silo.UseStrongState(options =>
         {
             options.Groups = section.Groups;
@@ -143,6 +149,9 @@ public sealed class StrongSection
 
     /// <summary>Derived from <c>Silo:ShutdownTimeout</c>, if that is set.</summary>
     internal TimeSpan? HandOverTimeout { get; set; }
+
+    /// <summary>Whether <c>OnDeactivateAsync</c> gets Orleans' own timeout: unless <c>Strong:DeactivationTimeout</c> is set.</summary>
+    internal bool WaitsForSaves { get; set; }
 }
 
 /// <summary>Validates section <c>Strong</c>, which is ignored without an arbiter.</summary>

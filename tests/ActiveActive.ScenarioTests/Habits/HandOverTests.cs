@@ -1,3 +1,4 @@
+using ActiveActive.Arbitration;
 using ActiveActive.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -58,6 +59,31 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         await own.OwnerAsync();
 
         Assert.Equal("1", await own.A.Grains.Script<MovedIn>(_key).ReadAsync(g => g.Sheet.State.Count));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task OnDeactivate_IsSlowButWithinOrleansTimeout_IsSavedByDefault(bool stops)
+    {
+        await using var own = await ScriptedSites.StartAsync(settings: [("Strong:DeactivationTimeout", null!), ShortSilence]);
+        var (begun, goOn) = (new Signal(), new Signal());
+        await own.A.Grains.Script<MovedIn>(_key).ReadAsync(g => g.OnDeactivate = async () =>
+        {
+            begun.SetResult();
+            await goOn.Task;
+            await g.IncrementAsync();
+        });
+        var admission = own.A.Services.GetRequiredService<StrongStateRuntime>().Activations[new(0)].Admission;
+        var move = stops ? own.A.StopAsync(TestContext.Current.CancellationToken) : own.HandOverAsync();
+        await begun.WaitAsync();
+
+        own.A.Clock.Advance(TimeSpan.FromSeconds(6));
+        await Until.TrueAsync("the move to see how late it is", () => admission.Departure is null or { IsHeldUp: true });
+        goOn.SetResult();
+        await move;
+
+        Assert.Equal("1", await own.B.Grains.Script<MovedIn>(_key).ReadAsync(g => g.Sheet.State.Count));
     }
 
     [Fact]
@@ -133,6 +159,7 @@ public sealed class HandOverTests(ScriptedSites sites) : IClassFixture<ScriptedS
         var (call, handOver) = await BeginHandOverDuringAsync(wait => sites.B.Grains.Script<MovedIn>(_key).AskAsync(async g =>
         {
             await wait();
+            using var allowed = RequestContext.AllowCallChainReentrancy();
             await g.Other<Owned>().DoAsync(other => other.Other<MovedIn>().AskAsync(again => again.IncrementAsync()));
             return await g.IncrementAsync();
         }), goOn);

@@ -113,6 +113,21 @@ public sealed class AdmissionTests
         Assert.Equal(RulingKind.ServeAside, AtGrain(back, running: 1));
     }
 
+    [Theory]
+    [InlineData(true, 2_100, false)]
+    [InlineData(true, 3_100, true)]
+    [InlineData(false, 2_100, true)]
+    public void Departure_PastItsTimeout_WaitsOnlyForSavesAndOnlyForTheirs(bool isSaving, int milliseconds, bool isCutOff)
+    {
+        Assert.True(_group.TryActivate(_silo.Ownership, Leaving, _silo.Now));
+        var departure = new Departure([_group], Since, _silo.Now, Patience) { SaveTimeout = TimeSpan.FromSeconds(3) };
+        Look(departure, 0);
+
+        var step = departure.Look(_silo.Now + TimeSpan.FromMilliseconds(milliseconds), remaining: 1, committed: 0, [], isSaving);
+
+        Assert.Equal(isCutOff ? DepartureStep.CutOff : DepartureStep.GoOn, step);
+    }
+
     [Fact]
     public void Race_StoppingSilosGrainCallsAGroupWithoutGrains_IsServedUntilAllHaveLeft()
     {

@@ -130,7 +130,8 @@ internal sealed class Deactivations
         }
 
         var before = _departure.Version;
-        var step = _departure.Look(silo.Now, _remaining.Count, CountWrites(silo), waiting);
+        var isSaving = _begun.Any(activation => activation.IsSaving && !MayStay(activation.Group));
+        var step = _departure.Look(silo.Now, _remaining.Count, CountWrites(silo), waiting, isSaving);
         if (step == DepartureStep.Done) Unsaved.AddRange(_remaining.Where(HasLostItsLease).Select(one => one.Context.GrainId));
         if (_departure.Version != before)
             foreach (var group in _groups) group.Wake();

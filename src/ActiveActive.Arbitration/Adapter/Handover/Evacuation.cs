@@ -23,6 +23,8 @@ internal sealed class Evacuation(TimeSpan patience, TimeSpan share, Func<HeldGro
     /// <summary>A move and its lull must leave time for the grains that run here as guests, which save afterwards.</summary>
     public TimeSpan Limit => 1.5 * share;
 
+    public TimeSpan Share => share;
+
     public CancellationToken Late => late;
 
     public int Unsaved => Volatile.Read(ref _unsaved);

@@ -87,7 +87,11 @@ internal sealed partial class GroupHandOvers
         await Task.WhenAll(_turns.Select(turn => turn.WaitAsync(cancellationToken))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var recalled = groups.Select(group => group.Id).Where(id => !KeepsGuests(id, new(engine.Site)));
         var grains = new Deactivations(engine, [.. groups, .. placed], (admissions, silo) =>
-            new(admissions, engine.Clock.GetUtcNow().UtcTicks, silo.Now, stop.Patience) { Recalled = RostersOf(recalled, silo) })
+            new(admissions, engine.Clock.GetUtcNow().UtcTicks, silo.Now, stop.Patience)
+            {
+                Recalled = RostersOf(recalled, silo),
+                SaveTimeout = engine.Options.SaveTimeout < stop.Share ? engine.Options.SaveTimeout : stop.Share,
+            })
         {
             Late = stop.Late,
             Yields = departure => departure.IsHeldUp && !cancellationToken.IsCancellationRequested && FindMovable(stop) is not [],

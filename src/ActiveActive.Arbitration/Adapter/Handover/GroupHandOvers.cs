@@ -90,8 +90,8 @@ internal sealed partial class GroupHandOvers(
     /// <summary>Carries out a <see cref="RenewEpoch"/>. Never throws.</summary>
     public async Task RenewEpochAsync(GroupId group)
     {
-        if (await TryMoveNowAsync(group, new(new(engine.Site) { IsThisSilo = true }, Moving, RenewalPatience)).ConfigureAwait(false))
-            LogEpochRenewed(logger, group);
+        var move = new Move(new(engine.Site) { IsThisSilo = true }, Moving, RenewalPatience) { IsUrgent = true };
+        if (await TryMoveNowAsync(group, move).ConfigureAwait(false)) LogEpochRenewed(logger, group);
     }
 
     /// <summary>Deactivates all grains of a group, and holds it anew, so that every state is loaded again. Never throws.</summary>
@@ -230,6 +230,7 @@ internal sealed partial class GroupHandOvers(
             {
                 IsOptional = move.IsOptional,
                 Limit = move.Stop?.Limit,
+                SaveTimeout = move.IsUrgent ? TimeSpan.Zero : engine.Options.SaveTimeout,
                 MayStay = recalls || move.Stop is null ? null : others.Admission,
                 Recalled = RostersOf(recalls ? [group] : [], silo),
             })

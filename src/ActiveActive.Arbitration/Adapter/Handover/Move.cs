@@ -17,6 +17,9 @@ internal sealed record Move(Destination To, DeactivationReason Reason, TimeSpan 
     /// <summary>With the default timeouts, a long poll that is held back for so long can still be answered in time.</summary>
     public TimeSpan LullPatience => Timeout * 0.75;
 
+    /// <summary>Whether it must be over before another silo would take the group, and so cannot wait for slow saves.</summary>
+    public bool IsUrgent { get; init; }
+
     /// <summary>Null unless the silo is stopping.</summary>
     public Evacuation? Stop { get; init; }
 }

@@ -93,6 +93,9 @@ internal sealed class StrongActivation(IGrainContext context, GroupActivations g
     /// <summary>Whether it was asked to leave, and has to end its calls first. Any thread.</summary>
     public bool StaysOn { get; private set; }
 
+    /// <summary>Whether it is deactivating for a handover, and has ended its calls. Any thread.</summary>
+    public bool IsSaving => _isEnding && Running == 0;
+
     /// <summary>Null unless it is a relay.</summary>
     public RelayLife? Relay { get; set; }
 

@@ -70,6 +70,9 @@ internal sealed class Departure
     /// <summary>While its grains write, it goes on without progress for three times its patience, or this if it is less.</summary>
     public TimeSpan? Limit { get; init; }
 
+    /// <summary>While a grain may be in <c>OnDeactivateAsync</c>, it goes on without progress for this long, within its limit.</summary>
+    public TimeSpan SaveTimeout { get; init; }
+
     /// <summary>Whether it is a guest's part in a recall. The holder decides when that is over.</summary>
     public bool IsOfGuest { get; init; }
 
@@ -129,10 +132,12 @@ internal sealed class Departure
     /// <param name="remaining">How many of the grains that it began with are still active.</param>
     /// <param name="committed">Changes with every write of its groups.</param>
     /// <param name="waiting">The leaving grains that wait for others.</param>
-    public DepartureStep Look(MonotonicTime now, int remaining, long committed, IEnumerable<GrainId> waiting)
+    /// <param name="isSaving">Whether a grain of this silo has ended its calls and is deactivating.</param>
+    public DepartureStep Look(MonotonicTime now, int remaining, long committed, IEnumerable<GrainId> waiting, bool isSaving = false)
     {
         _lookedAt = now;
-        var busy = _groups.Sum(group => group.Busy) + Recalled.Sum(roster => roster.CountAtGuests(now));
+        var atGuests = Recalled.Sum(roster => roster.CountAtGuests(now));
+        var busy = _groups.Sum(group => group.Busy) + atGuests;
         if (busy == 0 && !IsOfGuest) return Seal(now, DepartureStep.Done);
         if (IsHeldUp && busy == MayStay?.Busy) return Seal(now, DepartureStep.Done);
         if (MayStay?.Departure == this && now - _askedAllAt >= Lull.SlowAfter)
@@ -152,7 +157,10 @@ internal sealed class Departure
 
         // A long call that keeps writing gets longer, but the groups' other callers cannot wait for ever.
         var isWriting = now - _wroteAt < _patience / 2 && stalled < 3 * _patience && !(stalled >= Limit);
-        if (!IsOfGuest && stalled >= _patience && !isWriting)
+
+        // A guest does not tell why its grains are still there.
+        var maySave = (isSaving || atGuests > 0) && stalled < SaveTimeout && !(stalled >= Limit);
+        if (!IsOfGuest && stalled >= _patience && !isWriting && !maySave)
             // Grains that keep activating each other end once none is let in.
             return Seal(now, remaining == 0 ? DepartureStep.GoOn : DepartureStep.CutOff);
 

@@ -134,6 +134,9 @@ public sealed class StrongStateOptions
     /// <remarks>The group's other callers wait meanwhile. What a grain writes later is refused.</remarks>
     public TimeSpan DeactivationTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a handover waits for <c>OnDeactivateAsync</c>, if that is more than <see cref="DeactivationTimeout"/>.</summary>
+    internal TimeSpan SaveTimeout { get; set; }
+
     /// <summary>How many bytes of events a group keeps for one subscriber before it refuses more: at least 1 KiB, default 64 MiB.</summary>
     public long MaxOutboxBytes { get; set; } = 64 << 20;
 
