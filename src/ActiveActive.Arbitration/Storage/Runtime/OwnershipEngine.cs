@@ -19,6 +19,7 @@ internal sealed partial class OwnershipEngine : IStateHost
     private readonly ILogger _logger;
     private readonly ILivenessEvidence _evidence;
     private readonly SwitchingArbiter? _switching;
+    private readonly TimeProvider _leaseClock;
     private readonly long _started;
     private readonly Lock _gate = new();
     private readonly Dictionary<GroupId, HeldGroup> _held = [];
@@ -42,7 +43,9 @@ internal sealed partial class OwnershipEngine : IStateHost
             (options, site, silo, stores, time, metrics, diagnostics, logger);
         _evidence = evidence;
         _switching = arbiter as SwitchingArbiter;
-        _started = time.GetTimestamp();
+        _leaseClock = LeaseClock.For(time);
+        _started = _leaseClock.GetTimestamp();
+        var startedOnMachine = time.GetTimestamp();
         Affinity = AffinityRule.Parse(options.Affinity);
         (Waiting, Windows) = (waiting, new(options, waiting));
         metrics.Observe(waiting);
@@ -52,7 +55,7 @@ internal sealed partial class OwnershipEngine : IStateHost
         StalledPeers = new(this);
         _tidiers = [.. options.Sites.Select(other => new StoreTidier(this, other, logger))];
         _ownership = CreateOwnership();
-        (_requests, _trace) = (new(this, arbiter, logger), new(this, _started, logger));
+        (_requests, _trace) = (new(this, arbiter, logger), new(this, startedOnMachine, logger));
         _senders = new(this, _requests);
         (Locator, Cells, Reports) = (new(this), new(this, logger), new(this, logger));
         Transactions = new(options, Format, time, grains, metrics, logger);
@@ -92,7 +95,7 @@ internal sealed partial class OwnershipEngine : IStateHost
 
     public string? Trouble => Volatile.Read(ref _trouble);
 
-    public MonotonicTime Now => new(Clock.GetElapsedTime(_started));
+    public MonotonicTime Now => new(_leaseClock.GetElapsedTime(_started));
 
     public TimeSpan LeaseRemaining => TimeSpan.FromTicks(Math.Max(0, Volatile.Read(ref _deadlineTicks) - Now.SinceStart.Ticks));
 
