@@ -73,11 +73,12 @@ internal sealed class ShardLeases
     }
 
     private bool Covers(PartitionRoute route) => Volatile.Read(ref _leases[route.Store]) is { } lease && lease.Version >= route.Arrival
-        && lease.Incarnation == _store[route.Store].Incarnation.Value && _store.Time.GetElapsedTime(lease.AskedAt) < Duration;
+        && lease.Incarnation == _store[route.Store].Incarnation.Value
+        && LeaseClock.For(_store.Time).GetElapsedTime(lease.AskedAt) < Duration;
 
     private async Task<bool> ReadLeaseAsync(StoreShard shard)
     {
-        var (askedAt, before) = (_store.Time.GetTimestamp(), _leases[shard.Number]);
+        var (askedAt, before) = (LeaseClock.For(_store.Time).GetTimestamp(), _leases[shard.Number]);
         var notes = await ReadNotesAsync(shard).ConfigureAwait(false);
         var incarnation = shard.Incarnation.Value;
         // A store that has lost data may have lost the note of a departure.
