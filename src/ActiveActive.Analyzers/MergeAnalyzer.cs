@@ -44,7 +44,7 @@ public sealed class MergeAnalyzer : DiagnosticAnalyzer
             if (parameter.Type is not INamedTypeSymbol { TypeArguments.Length: 1 } asked
                 || !(SymbolEqualityComparer.Default.Equals(asked.OriginalDefinition, state) || asked.Name == "IPersistentState")
                 || !parameter.GetAttributes().Any(a => SymbolEqualityComparer.Default.Equals(a.AttributeClass, attribute))) continue;
-            foreach (var problem in MergeRules.Problems(asked.TypeArguments[0], StateSymbols.Has(parameter, "AddsUpAttribute")))
+            foreach (var problem in MergeRules.Problems(asked.TypeArguments[0], parameter))
                 context.ReportDiagnostic(Diagnostic.Create(Rule, parameter.Locations.FirstOrDefault(), problem));
         }
     }

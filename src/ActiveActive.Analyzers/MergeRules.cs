@@ -11,15 +11,17 @@ namespace ActiveActive.Analyzers;
 /// </summary>
 internal static class MergeRules
 {
-    private const string AddsUp = "AddsUpAttribute";
-    private const string OneValue = "OneValueAttribute";
-    private const string Converter = "JsonConverterAttribute";
+    public const string AddsUp = "AddsUpAttribute";
+    public const string LatestWins = "LatestWinsAttribute";
+    public const string OneValue = "OneValueAttribute";
+    public const string Converter = "JsonConverterAttribute";
 
     /// <summary>Each with member and remedy.</summary>
     /// <param name="type">The state.</param>
-    /// <param name="addsUp">Whether its parameter has the attribute.</param>
-    public static IReadOnlyList<string> Problems(ITypeSymbol type, bool addsUp)
+    /// <param name="asking">The grain's parameter.</param>
+    public static IReadOnlyList<string> Problems(ITypeSymbol type, IParameterSymbol asking)
     {
+        var addsUp = Has(asking, AddsUp);
         var (problems, name) = (new List<string>(), Name(type));
         if (type.TypeKind is TypeKind.TypeParameter or TypeKind.Error) return problems;
         if (type.AllInterfaces.Any(i => i.OriginalDefinition.ToDisplayString() == "ActiveActive.Crdts.IDotStore<TSelf>"))
@@ -34,6 +36,7 @@ internal static class MergeRules
                 $"{name} cannot be constructed without '{parameter}', but a grain starts with an empty state: give the parameter a default "
                 + "value, or the class a constructor without parameters");
         Look(type, name, new(SymbolEqualityComparer.Default), problems);
+        if (!Has(asking, LatestWins)) problems.AddRange(NumberRules.Problems(type));
         return problems;
     }
 
@@ -107,8 +110,8 @@ internal static class MergeRules
             if (member.Has("JsonExtensionDataAttribute"))
                 problems.Add(
                     $"{path}: [JsonExtensionData] has no declared members to merge by. Make it a dictionary without the attribute");
-            else if (member.Has(AddsUp) && (member.Has(OneValue) || member.Has(Converter)))
-                problems.Add($"{path}: [AddsUp] contradicts [{(member.Has(OneValue) ? "OneValue" : "JsonConverter")}]. Remove one of them");
+            else if (member.Has(AddsUp) && new[] { OneValue, Converter, LatestWins }.FirstOrDefault(member.Has) is { } other)
+                problems.Add($"{path}: [AddsUp] contradicts [{other.Replace("Attribute", "")}]. Remove one of them");
             else if (member.Has(AddsUp) && !Counts(member.Type)) problems.Add(NotCounting(path, member.Type));
             else if (member.Has(AddsUp) || member.Has(OneValue)) continue;
             else if (!member.Has(Converter)) Look(member.Type, path, seen, problems);
@@ -131,12 +134,12 @@ internal static class MergeRules
             .Select(part => CounterIn(part, seen)).FirstOrDefault(found => found is not null);
     }
 
-    private static bool HasKey(ITypeSymbol type) => !IsLeaf(type) && PlacesIn(type).Any(place => Has(place, "KeyAttribute"));
+    public static bool HasKey(ITypeSymbol type) => !IsLeaf(type) && PlacesIn(type).Any(place => Has(place, "KeyAttribute"));
 
     private static bool IsKeyed(ITypeSymbol? type) => type is not null && (type.Name == "KeyedCollection" || IsKeyed(type.BaseType));
 
     /// <summary>Whether a set merges as a list, because its items are told apart by something other than their content.</summary>
-    private static bool HasIdentities(ITypeSymbol set) =>
+    public static bool HasIdentities(ITypeSymbol set) =>
         NamespaceOf(set) is not ("System.Collections.Immutable" or "System.Collections.Frozen")
         && set.Name != "SortedSet" && EntryOf(set) is { } item
             && (HasKey(item) || (!item.IsValueType && !IsWhole(item) && !Compares(item)));
@@ -144,7 +147,7 @@ internal static class MergeRules
     private static bool Compares(ITypeSymbol? type) => type is { SpecialType: not SpecialType.System_Object }
         && (type.GetMembers("Equals").Length > 0 || Compares(type.BaseType));
 
-    private static bool IsWhole(ITypeSymbol type) =>
+    public static bool IsWhole(ITypeSymbol type) =>
         IsLeaf(type) || Inherits(type, OneValue) || Has(type, Converter) || DerivedFrom(type).Any();
 
     private static bool Counts(ITypeSymbol type) => type.TypeKind == TypeKind.TypeParameter

@@ -32,7 +32,7 @@ public sealed class StateUnreadableException(string message) : ActiveActiveExcep
 
 /// <summary>
 /// Marks a number, or a dictionary of numbers, in a replicated state class as a counter: concurrent increments and decrements in two sites
-/// add up. Without it, the later value wins.
+/// add up. A number needs this or <see cref="LatestWinsAttribute"/>.
 /// </summary>
 /// <remarks>
 /// For whole numbers and <see cref="decimal"/>. If the state itself is such a dictionary, put it on the grain's parameter.
@@ -41,10 +41,21 @@ public sealed class StateUnreadableException(string message) : ActiveActiveExcep
 public sealed class AddsUpAttribute : Attribute;
 
 /// <summary>
+/// Declares that a number in a replicated state class counts nothing, as a price or an id: of two concurrent writes the later wins, and the
+/// other goes to the conflict ledger. A number needs this or <see cref="AddsUpAttribute"/>.
+/// </summary>
+/// <remarks>
+/// On a collection, an object or the grain's parameter, it holds for each number inside that has no <see cref="AddsUpAttribute"/>. Unlike
+/// <see cref="OneValueAttribute"/>, it leaves entries and members to merge one by one. It does not change what is stored.
+/// </remarks>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Parameter)]
+public sealed class LatestWinsAttribute : Attribute;
+
+/// <summary>
 /// Marks a member or class of replicated state as a single value: the later write wins as a whole. Without it, objects merge member by
 /// member and collections entry by entry.
 /// </summary>
-[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Class)]
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Field | AttributeTargets.Class | AttributeTargets.Struct)]
 public sealed class OneValueAttribute : Attribute;
 
 /// <summary>

@@ -42,6 +42,22 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         }
     }
 
+    /// <summary>The range of a type that can add up; null for any other.</summary>
+    public static (decimal Least, decimal Most)? RangeOf(Type type) => Type.GetTypeCode(type) switch
+    {
+        _ when type.IsEnum => null,
+        TypeCode.SByte => (sbyte.MinValue, sbyte.MaxValue),
+        TypeCode.Byte => (byte.MinValue, byte.MaxValue),
+        TypeCode.Int16 => (short.MinValue, short.MaxValue),
+        TypeCode.UInt16 => (ushort.MinValue, ushort.MaxValue),
+        TypeCode.Int32 => (int.MinValue, int.MaxValue),
+        TypeCode.UInt32 => (uint.MinValue, uint.MaxValue),
+        TypeCode.Int64 => (long.MinValue, long.MaxValue),
+        TypeCode.UInt64 => (ulong.MinValue, ulong.MaxValue),
+        TypeCode.Decimal => (decimal.MinValue, decimal.MaxValue),
+        _ => null,
+    };
+
     private static MergeShape Refused(string reason) => new(MergeKind.Refused) { Reason = reason };
 
     private static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(
@@ -58,21 +74,6 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
 
     private static IEqualityComparer<string>? ComparerOf(object? initial) =>
         initial is null ? null : StateCollections.ComparerOf(initial) as IEqualityComparer<string>;
-
-    private static (decimal Least, decimal Most)? RangeOf(Type type) => Type.GetTypeCode(type) switch
-    {
-        _ when type.IsEnum => null,
-        TypeCode.SByte => (sbyte.MinValue, sbyte.MaxValue),
-        TypeCode.Byte => (byte.MinValue, byte.MaxValue),
-        TypeCode.Int16 => (short.MinValue, short.MaxValue),
-        TypeCode.UInt16 => (ushort.MinValue, ushort.MaxValue),
-        TypeCode.Int32 => (int.MinValue, int.MaxValue),
-        TypeCode.UInt32 => (uint.MinValue, uint.MaxValue),
-        TypeCode.Int64 => (long.MinValue, long.MaxValue),
-        TypeCode.UInt64 => (ulong.MinValue, ulong.MaxValue),
-        TypeCode.Decimal => (decimal.MinValue, decimal.MaxValue),
-        _ => null,
-    };
 
     private MergeShape Whole(Func<MergeShape> inside) =>
         new(MergeKind.Value) { FindInside = new(() => inside().Inside), InsideOf = type => Of(type).Inside };
@@ -188,9 +189,11 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         if (isFormatOne && initial is System.Collections.IEnumerable entries and not string && entries.Cast<object>().Any())
             return MergeShape.Value;
         if (Marked<AddsUpAttribute>(member))
-            return isWhole || isConverted
-                ? Refused($"[AddsUp] contradicts [{(isWhole ? "OneValue" : "JsonConverter")}]. Remove one of them.")
-                : AddingUp(member.PropertyType, initial);
+        {
+            var other = isWhole ? "OneValue" : isConverted ? "JsonConverter" : Marked<LatestWinsAttribute>(member) ? "LatestWins" : null;
+            return other is null ? AddingUp(member.PropertyType, initial) : Refused($"[AddsUp] contradicts [{other}]. Remove one of them.");
+        }
+
         if (isConverted) return (isWhole ? null : RefusedInside(type, "has a [JsonConverter] here")) ?? MergeShape.Value;
         if (!isFormatOne && StateCollections.HidesKind(type, initial)) type = initial.GetType();
         if (isWhole) return StateTypeCheck.IsLeaf(type) ? Of(type) : Whole(() => PartsOf(type, null));

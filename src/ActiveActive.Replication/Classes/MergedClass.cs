@@ -55,6 +55,12 @@ internal sealed class MergedClass(StateCodec states)
         : Codec.Problems(type) is { Count: > 0 } problems ? problems
         : MergeProblems.Of(type, Shapes.Of(type, addsUp), Codec.Json);
 
+    /// <summary>Each number of a class that has no merge rule, with the remedy. Such a class can still be read and merged.</summary>
+    /// <inheritdoc cref="Problems" path="/param"/>
+    public IReadOnlyList<string> NumberProblems(Type type, bool addsUp) =>
+        type.ContainsGenericParameters || type.IsValueType || Codec.Problems(type).Count > 0
+            ? [] : NumberRules.Problems(type, Shapes.Of(type, addsUp));
+
     /// <summary>What reads and writes one class.</summary>
     /// <param name="addsUp">Whether its parameter has <see cref="AddsUpAttribute"/>.</param>
     public MergedClass<T> Of<T>(bool addsUp = false) where T : class =>

@@ -7,9 +7,9 @@ namespace ActiveActive.Replication;
 /// Grain state that every site writes without coordination, and that merges. Inject it with <see cref="ReplicatedStateAttribute"/> in the
 /// grain's constructor.
 /// </summary>
-/// <typeparam name="T">A plain class of your own: members merge individually, last writer wins unless marked <see cref="AddsUpAttribute"/>,
-/// and collections merge entry by entry. Or a type that merges by itself: one from <c>ActiveActive.Crdts</c>, or your own
-/// <see cref="IDotStore{TSelf}"/>.</typeparam>
+/// <typeparam name="T">A plain class of your own: members merge individually and collections entry by entry, and each number has
+/// <see cref="AddsUpAttribute"/> or <see cref="LatestWinsAttribute"/>. Or a type that merges by itself: one from
+/// <c>ActiveActive.Crdts</c>, or your own <see cref="IDotStore{TSelf}"/>.</typeparam>
 /// <remarks>
 /// <para>Use it only from its grain, on the grain's scheduler. Other sites' writes are merged between turns, including while a call awaits.
 /// <see cref="Value"/> is then a different object, so keep a reference if you need the same value twice.</para>

@@ -63,7 +63,8 @@ internal static class ReplicatedParameters
                 }
                 else
                 {
-                    foreach (var problem in Classes.Problems(Example(type), AddsUp(parameter)))
+                    var problems = Classes.Problems(Example(type, typeof(long)), AddsUp(parameter));
+                    foreach (var problem in problems.Concat(NumberProblems(parameter)))
                         yield return $"{grainClass}, [ReplicatedState(\"{attribute.Name}\")]: {problem}";
                 }
 
@@ -97,19 +98,23 @@ internal static class ReplicatedParameters
 
     public static bool AddsUp(ParameterInfo parameter) => parameter.IsDefined(typeof(AddsUpAttribute));
 
+    /// <summary>Each number in a parameter's state class that has no merge rule, with the remedy.</summary>
+    public static IReadOnlyList<string> NumberProblems(ParameterInfo parameter) => parameter.IsDefined(typeof(LatestWinsAttribute))
+        ? [] : Classes.NumberProblems(Example(StateOf(parameter), typeof(Guid)), AddsUp(parameter));
+
     /// <summary>
-    /// The state of a generic grain with a number or a text for each type argument, which are never a problem themselves. The state as it
+    /// The state of a generic grain with a given struct or a text for each type argument, which are no problem themselves. The state as it
     /// is if its constraints allow neither: it is then checked when it is first used.
     /// </summary>
-    private static Type Example(Type state)
+    private static Type Example(Type state, Type argument)
     {
         return !state.ContainsGenericParameters || state.IsGenericParameter ? state : Close(state) ?? state;
 
-        static Type? Close(Type type)
+        Type? Close(Type type)
         {
             if (type.IsGenericParameter)
                 return type.GenericParameterAttributes.HasFlag(GenericParameterAttributes.ReferenceTypeConstraint)
-                    ? typeof(string) : typeof(long);
+                    ? typeof(string) : argument;
             if (!type.ContainsGenericParameters) return type;
             if (type.IsArray) return Close(type.GetElementType()!)?.MakeArrayType();
             try
@@ -166,6 +171,9 @@ internal sealed class ReplicatedStateMapper(IOptions<ReplicationOptions> options
         if (type.IsValueType)
             throw new StateNotKeptException(
                 $"{type.Name} is a single value: make it a member of a class, and use that class as the state.");
+        if (parameter.Member.DeclaringType!.IsGenericType && !MergedClass.MergesItself(type)
+            && ReplicatedParameters.NumberProblems(parameter) is [_, ..] problems)
+            throw new StateNotKeptException(string.Join(' ', problems));
         var show = MergedClass.MergesItself(type) ? null : ShowAs.MakeGenericMethod(type)
             .CreateDelegate<Func<IGrainContext, IReplica, ClassParameter, object>>();
         var asked = new ClassParameter(metadata, ReplicatedParameters.IsPersistent(parameter), ReplicatedParameters.AddsUp(parameter));

@@ -55,6 +55,7 @@ internal interface IViewedGrain : IGrainWithIntegerKey
 
 internal class Unviewed
 {
+    [LatestWins]
     public long Count { get; set; }
 
     public string Text { get; set; } = new('x', 200);

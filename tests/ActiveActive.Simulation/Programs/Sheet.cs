@@ -12,7 +12,7 @@ public sealed class Sheet
     [Id(1)]
     public string? Note { get; set; }
 
-    [Id(2)]
+    [Id(2), LatestWins]
     public Dictionary<string, int> Lines { get; set; } = [];
 
     [Id(3)]

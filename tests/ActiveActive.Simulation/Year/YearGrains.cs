@@ -74,6 +74,7 @@ public sealed class Amount
 public sealed class Items
 {
     /// <summary>Quantities by item.</summary>
+    [LatestWins]
     public Dictionary<string, int> Quantities { get; set; } = [];
 }
 

@@ -23,6 +23,7 @@ public interface IScripted : IGrainWithStringKey
 
 public sealed class Sheet
 {
+    [LatestWins]
     public int Count { get; set; }
 
     public List<string> Lines { get; set; } = [];

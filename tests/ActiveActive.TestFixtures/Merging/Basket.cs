@@ -7,6 +7,7 @@ public sealed class Basket
 {
     public string? Note { get; set; }
 
+    [LatestWins]
     public decimal Discount { get; set; } = 1.50m;
 
     public DateTimeOffset Touched { get; set; }
@@ -32,6 +33,7 @@ public sealed class Basket
 
     public Address? Home { get; set; }
 
+    [LatestWins]
     public (int Row, string Seat) Place { get; set; }
 
     [OneValue]
@@ -46,7 +48,7 @@ public enum Level
     Member,
 }
 
-public sealed record Line(string Name, decimal Price)
+public sealed record Line(string Name, [LatestWins] decimal Price)
 {
     [AddsUp]
     public int Quantity { get; init; }
@@ -54,7 +56,7 @@ public sealed record Line(string Name, decimal Price)
     public string? Wish { get; init; }
 }
 
-public sealed record Stop([property: Key] string City, int Nights);
+public sealed record Stop([property: Key] string City, [LatestWins] int Nights);
 
 public sealed record Address(string Street, string City)
 {

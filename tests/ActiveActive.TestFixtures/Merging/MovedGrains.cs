@@ -7,7 +7,7 @@ namespace ActiveActive.Tests.Merging;
 [GenerateSerializer, Alias("test.FormerSeats")]
 public sealed class Seats
 {
-    [Id(0)]
+    [Id(0), LatestWins]
     public int Free { get; set; } = 100;
 }
 

@@ -8,7 +8,7 @@ namespace ActiveActive.Tests.Transactions;
 [GenerateSerializer, Alias("test.Balance")]
 public sealed class Balance
 {
-    [Id(0)]
+    [Id(0), LatestWins]
     public long Value { get; set; }
 
     [Id(1)]

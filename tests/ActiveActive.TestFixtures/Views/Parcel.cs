@@ -92,7 +92,8 @@ internal sealed class StrongParcelGrain([StrongState("parcel")] IStrongState<Str
 }
 
 [GrainType("test.views.replicated")]
-internal sealed class ReplicatedParcelGrain([ReplicatedState("parcel")] IReplicatedState<ReplicatedParcel> parcel) : Grain, IParcel
+internal sealed class ReplicatedParcelGrain([ReplicatedState("parcel"), LatestWins] IReplicatedState<ReplicatedParcel> parcel)
+    : Grain, IParcel
 {
     public Task PutAsync(int seed) => seed == 0 ? parcel.ClearAsync() : parcel.ApplyAsync((_, _) => Parcel.Of<ReplicatedParcel>(seed));
 }

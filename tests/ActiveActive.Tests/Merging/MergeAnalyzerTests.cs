@@ -11,16 +11,16 @@ namespace ActiveActive.Tests.Merging;
 public sealed class MergeAnalyzerTests
 {
     [Theory]
-    [InlineData("public int Count { get; set; } public string? Name { get; set; } public Guid Id { get; set; }", null)]
-    [InlineData("public HashSet<string> Names { get; } = []; public Dictionary<string, int> Counts { get; set; } = [];", null)]
+    [InlineData("[LatestWins] public int Count { get; set; } public string? Name { get; set; } public Guid Id { get; set; }", null)]
+    [InlineData("public HashSet<string> Names { get; } = []; [LatestWins] public Dictionary<string, int> Counts { get; set; } = [];", null)]
     [InlineData(
         "public ImmutableHashSet<int> Names { get; set; } = []; public IReadOnlyDictionary<int, State> More { get; set; } = null!;", null)]
     [InlineData("[AddsUp] public long Sum { get; set; } [AddsUp] public Dictionary<string, decimal> Sums { get; set; } = [];", null)]
     [InlineData("[OneValue] public List<string> Log { get; set; } = []; public byte[] Bytes { get; set; } = []; "
-        + "public (int, List<int>) Pair { get; set; }", null)]
+        + "[LatestWins] public (int, List<int>) Pair { get; set; }", null)]
     [InlineData("[Key] public int Id { get; set; } public List<State> Parts { get; set; } = [];", null)]
-    [InlineData("private List<string> _log = []; public IReadOnlyList<string> Log => _log; public int[] Numbers { get; set; } = [1];",
-        null)]
+    [InlineData("private List<string> _log = []; public IReadOnlyList<string> Log => _log; "
+        + "[LatestWins] public int[] Numbers { get; set; } = [1];", null)]
     [InlineData("[AddsUp] private int _sum; public int Sum => _sum; public void Add() => _sum++;", null)]
     [InlineData("private int _sum; [AddsUp] public int Sum => _sum; public void Add() => _sum++;", null)]
     [InlineData("[field: AddsUp] public int Sum { get; set; } public Tally? Tally { get; set; } public List<Line> Lines { get; } = [];",
@@ -39,7 +39,7 @@ public sealed class MergeAnalyzerTests
     [InlineData("public System.Text.StringBuilder? Text { get; set; }", "State.Text")]
     [InlineData("public ByName? Kinds { get; set; }", "State.Kinds")]
     [InlineData("public Kind? Kind { get; set; }", "Counted.Sum")]
-    [InlineData("public int Sum { get; set; } [AddsUp] public int Twice => 2 * Sum;", "State.Twice")]
+    [InlineData("[LatestWins] public int Sum { get; set; } [AddsUp] public int Twice => 2 * Sum;", "State.Twice")]
     [InlineData("[AddsUp, JsonIgnore] public int Sum { get; set; }", "State.Sum")]
     [InlineData("[AddsUp, OneValue] public int Sum { get; set; }", "State.Sum")]
     [InlineData("[AddsUp] public List<int> Sums { get; set; } = [];", "State.Sums")]
@@ -54,6 +54,22 @@ public sealed class MergeAnalyzerTests
     [InlineData("[AddsUp] public double Sum { get; set; }", "State.Sum")]
     [InlineData("[AddsUp] public int? Sum { get; set; }", "State.Sum")]
     [InlineData("[JsonIgnore] public List<string> Log { get; set; } = []; public int Length => Log.Count;", null)]
+    [InlineData("public long Likes { get; set; }", "[AddsUp] on State.Likes")]
+    [InlineData("private int _likes; public int Likes => _likes; public void Like() => _likes++;", "[AddsUp] on State._likes")]
+    [InlineData("public int? Likes { get; set; }", "[LatestWins] on State.Likes")]
+    [InlineData("public double Real;", "[LatestWins] on State.Real")]
+    [InlineData("public Dictionary<string, Dictionary<int, int>> Likes { get; } = [];", "[AddsUp] on State.Likes")]
+    [InlineData("public int[] ByHour { get; } = new int[24];", "[LatestWins] on State.ByHour")]
+    [InlineData("public (string Name, int Likes) Best { get; set; }", "[LatestWins] on State.Best")]
+    [InlineData("public List<Part> Parts { get; } = []; public sealed record Part(int Likes);", "[AddsUp] on Part.Likes")]
+    [InlineData("public Part? Best { get; set; } public record struct Part(int Likes);", "[AddsUp] on Part.Likes")]
+    [InlineData("public Part? Best { get; set; } [OneValue] public record struct Part(int Likes);", null)]
+    [InlineData("[LatestWins] public List<Part> Parts { get; } = []; public sealed record Part(int Likes, [AddsUp] int Sum);", null)]
+    [InlineData("public Part? Best { get; set; } public sealed record Part([LatestWins] int Likes, [Key] int Id);", null)]
+    [InlineData("public List<int> Ids { get; } = []; public List<(int, int)> Moves { get; } = []; public DayOfWeek Day;", null)]
+    [InlineData("public int[,]? Grid { get; set; } public TimeSpan Took { get; set; } public char Letter; public bool IsOn;", null)]
+    [InlineData("private int _cents; [LatestWins] public int Price { get => _cents + 0; set => _cents = value; }", null)]
+    [InlineData("[AddsUp, LatestWins] public int Sum { get; set; }", "contradicts [LatestWins]")]
     public Task Class_AsItIsTyped_IsJudgedAsByTheSilo(string members, string? named) => JudgeAsync(
         $"public sealed class State {{ {members} }}", "StateGrain([ReplicatedState(\"state\")] IReplicatedState<State> state)", named);
 
@@ -68,6 +84,8 @@ public sealed class MergeAnalyzerTests
     [InlineData("StateGrain([ReplicatedState(\"s\"), AddsUp] IPersistentState<HashSet<int>> state)", "does not add up")]
     [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IPersistentState<Box<T>> state)", ".Sum")]
     [InlineData("StateGrain<T>([ReplicatedState(\"s\")] IReplicatedState<Box<T>> state) where T : class", ".Sum")]
+    [InlineData("StateGrain([ReplicatedState(\"s\")] IPersistentState<Dictionary<string, int>> state)", "on the grain's parameter")]
+    [InlineData("StateGrain([ReplicatedState(\"s\"), LatestWins] IPersistentState<Dictionary<string, int>> state)", null)]
     public Task Parameter_AsItIsTyped_IsJudgedAsByTheSilo(string grain, string? named) => JudgeAsync(
         "public sealed class Box<T> { public T? Value { get; set; } [AddsUp] public double Sum { get; set; } }", grain, named);
 
