@@ -36,11 +36,28 @@ internal readonly record struct Assignment(HlcTimestamp Stamp, SiteId By, HlcTim
     public bool IsRepeatable => !IsOld && Rank is Rank.Inherited or Rank.Imported;
 
     /// <summary>Whether it does not conflict with the visible assignment.</summary>
-    public bool IsSettledBy(Assignment shown) => (IsMark && shown.IsMark) || Text == shown.Text || By == shown.By
+    /// <remarks>Equal numbers do conflict: each site may have added 1 to the same number, and one addition is then gone.</remarks>
+    /// <param name="shown">The visible assignment.</param>
+    /// <param name="isCounter">Whether additions are kept beside the assignments, so that none can be lost.</param>
+    public bool IsSettledBy(Assignment shown, bool isCounter) => (IsMark && shown.IsMark) || By == shown.By
+        || (Text == shown.Text && (isCounter || Rank != Rank.Assigned || !HasNumber(Text)))
         || (IsOld && shown.IsOld ? Stamp.CompareTo(shown.Over) <= 0 : Rank < shown.Rank);
 
     /// <summary>Whether it wins over another that comes before it in the order of dots.</summary>
     public bool Beats(Assignment earlier) => Rank != earlier.Rank ? Rank > earlier.Rank : Stamp.CompareTo(earlier.Stamp) >= 0;
+
+    private static bool HasNumber(string json)
+    {
+        var isInText = false;
+        for (var i = 0; i < json.Length; i++)
+        {
+            if (json[i] == '\\') i++;
+            else if (json[i] == '"') isInText = !isInText;
+            else if (!isInText && char.IsAsciiDigit(json[i])) return true;
+        }
+
+        return false;
+    }
 }
 
 /// <summary>What an assignment says. The numbers are stored.</summary>

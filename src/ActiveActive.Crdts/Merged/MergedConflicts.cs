@@ -116,7 +116,9 @@ internal sealed class MergedConflicts(MergeFindings findings)
         if (values.Entries.Length > 1 && IndexOf(values, at) is >= 0 and var shown)
             values.Compare(
                 before, MergeRule.LatestWins, shown, IndexOf(before, was), static value => value.Stamp,
-                static (other, kept) => other.IsSettledBy(kept), findings);
+                at.IsCounter ? static (other, kept) => other.IsSettledBy(kept, isCounter: true)
+                : static (other, kept) => other.IsSettledBy(kept, isCounter: false),
+                findings);
     }
 
     /// <summary>Reports concurrent additions as far as they can be detected: local ones that had not left this site yet.</summary>

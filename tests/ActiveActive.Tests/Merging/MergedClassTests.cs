@@ -78,6 +78,24 @@ public sealed class MergedClassTests
     }
 
     [Fact]
+    public void Numbers_RaisedAlikeInBothSites_AreInTheLedgerUnlikeEqualTexts()
+    {
+        _baskets.Change(0, basket => basket.Note = "first");
+        _baskets.Meet();
+
+        foreach (var site in new[] { 0, 1 })
+            _baskets.Change(site, basket =>
+            {
+                basket.Discount++;
+                basket.Place = (basket.Place.Row + 1, "A");
+                basket.Note = "room \"12\"";
+            });
+
+        Assert.Equal(2.50m, _baskets.Meet().Discount);
+        Assert.Equal(["discount", "place"], _baskets.Conflicts.Select(conflict => conflict.Keys.Single()).Distinct().Order());
+    }
+
+    [Fact]
     public void Discarded_WrittenAgain_IsShown()
     {
         _baskets.Change(0, basket => basket.Lines["tea"] = Tea);

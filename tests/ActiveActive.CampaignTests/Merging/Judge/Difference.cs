@@ -35,7 +35,8 @@ internal sealed class Difference(Write write, OpenResults open, Mistake mistake)
     private void Note(Act act, string path, Shape? shape = null, string text = "", decimal amount = 0, Baseline? baseline = null) =>
         write.Effects.Add(new(write, act, path)
         {
-            Style = shape?.Style ?? "", Text = text, Amount = amount, Baseline = baseline, AddedMember = _addedMember
+            Style = shape?.Style ?? "", Text = text, Amount = amount, Baseline = baseline, AddedMember = _addedMember,
+            HasNumber = shape?.HasNumber == true
         });
 
     private void EachMember(string path, Shape shape, Action<string, Shape, int> visit)

@@ -16,6 +16,9 @@ internal sealed class Effect(Write write, Act act, string path)
 
     public string Text { get; init; } = "";
 
+    /// <summary>Whether the value that it puts can hold a number.</summary>
+    public bool HasNumber { get; init; }
+
     public decimal Amount { get; init; }
 
     /// <summary>Null if it was assigned.</summary>

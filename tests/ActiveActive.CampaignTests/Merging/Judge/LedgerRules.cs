@@ -37,7 +37,8 @@ internal sealed class LedgerRules(OpenResults open)
 
     private static bool MayDiscard(Effect winner, Effect loser) => winner.Act switch
     {
-        Act.Put => loser.Act == Act.Put && winner.Path == loser.Path && winner.IsAssigned == loser.IsAssigned && winner.Text != loser.Text,
+        Act.Put => loser.Act == Act.Put && winner.Path == loser.Path && winner.IsAssigned == loser.IsAssigned
+            && (winner.Text != loser.Text || (winner.IsAssigned && winner.HasNumber)),
         Act.Begin => loser.Act == Act.Begin && winner.Path == loser.Path && winner.Amount != loser.Amount,
         Act.Remove => loser.IsAssigned && winner.Covers(loser)
             && (winner.Path != loser.Path || loser.Act is Act.Put or Act.Add or Act.Reset),

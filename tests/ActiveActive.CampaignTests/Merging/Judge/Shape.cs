@@ -28,6 +28,8 @@ internal sealed record Shape(Form Form)
     /// <summary>Whether the member that has this shape carries [AddsUp].</summary>
     public bool HasSums => AddsUp || (Form == Form.Dictionary && Item!.HasSums);
 
+    public bool HasNumber => Form == Form.Number || Item?.HasNumber == true || Members.Any(m => m.Shape.HasNumber);
+
     public bool HasTwoKeys => Keys > 1 || Item?.HasTwoKeys == true || Members.Any(m => m.Shape.HasTwoKeys);
 
     public decimal Least => Number == typeof(uint) || Number == typeof(byte) ? 0 : int.MinValue;
