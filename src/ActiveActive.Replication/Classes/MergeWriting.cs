@@ -22,6 +22,9 @@ internal sealed class MergeWriting
     /// <summary>Whether to look into what is the same too, for counters of format 1 whose initial value is not stored.</summary>
     public bool IsThorough { get; set; }
 
+    /// <summary>Whether a sum that has changed is set to its new value. Otherwise the difference is added.</summary>
+    public bool Resets { get; init; }
+
     /// <summary>Makes a part show its value after a change.</summary>
     /// <param name="shape">How it merges.</param>
     /// <param name="at">The part, which shows the value before the change.</param>
@@ -115,7 +118,7 @@ internal sealed class MergeWriting
         if (at.Assigned is null)
             at = at.With(Edits.Put(at, Role.Value, Rank.Inherited, shape.Initial.ToString(CultureInfo.InvariantCulture)));
         if (before == after) return at.Value;
-        if (after == 0 || change.IsWeak) return Edits.Assign(at, change.After.GetRawText(), change.Rank);
+        if (Resets || change.IsWeak) return Edits.Assign(at, change.After.GetRawText(), change.Rank);
         // What lies beyond the member's range goes first. As an addition, two sites would both make up for it.
         if (at.SumFrom(0) != before) at = at.With(Edits.Assign(at, change.Before.GetRawText(), change.Rank));
         var added = at.With(Edits.Add(at, change.Now ?? at.Value, CounterSums.Sum(after, -before)));

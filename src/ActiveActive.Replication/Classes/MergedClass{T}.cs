@@ -42,13 +42,15 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     /// <param name="mutation">Names the write.</param>
     /// <param name="format">The newest that may be written.</param>
     /// <param name="initial">As for <see cref="Open"/>.</param>
+    /// <param name="resets">As <see cref="MergeWriting.Resets"/>; it needs format 2.</param>
     /// <exception cref="StateNotKeptException">The new object cannot be stored.</exception>
-    public MergedValue Change(MergedValue now, Func<T, T> change, MutationContext mutation, ClassFormat format, T? initial = null)
+    public MergedValue Change(
+        MergedValue now, Func<T, T> change, MutationContext mutation, ClassFormat format, T? initial = null, bool resets = false)
     {
         var (value, basis) = Open(now, initial);
         var after = Encode(change(value)
             ?? throw new StateNotKeptException($"a change of {StateTypeCheck.NameOf(typeof(T))} returned null. Nothing was changed."));
-        return basis.Shown.IsSame(after) ? MergedValue.Empty : Write(now, basis, after, mutation, format).Delta;
+        return basis.Shown.IsSame(after) ? MergedValue.Empty : Write(now, basis, after, mutation, format, resets).Delta;
     }
 
     /// <summary>Writes an object. Whatever was merged since it was read is concurrent to that.</summary>
@@ -57,9 +59,10 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
     /// <param name="after">The object now.</param>
     /// <param name="mutation">Names the write.</param>
     /// <param name="format">The newest that may be written.</param>
+    /// <param name="resets">As for <see cref="Change"/>.</param>
     /// <returns>The delta, and the basis of the object's next write.</returns>
     public (MergedValue Delta, ClassBasis Basis) Write(
-        MergedValue now, ClassBasis basis, ClassSnapshot after, MutationContext mutation, ClassFormat format)
+        MergedValue now, ClassBasis basis, ClassSnapshot after, MutationContext mutation, ClassFormat format, bool resets = false)
     {
         if (FormatOneShape(now, format) is { } old)
         {
@@ -70,7 +73,7 @@ internal sealed class MergedClass<T>(MergedClass all, bool addsUp) where T : cla
             return (written, new(state, after, Render(state)));
         }
 
-        var writing = new MergeWriting(mutation);
+        var writing = new MergeWriting(mutation) { Resets = resets };
         var edited = Edit(writing, now, basis, after).Edited;
         if (basis.Stored is { HasHidden: true } && !ReferenceEquals(edited, basis.State)) edited = writing.Edits.Sweep(new(edited));
         var delta = writing.Edits.DeltaOf(basis.State, edited);

@@ -195,6 +195,53 @@ public static class ReplicatedStateChanges
         ? ofClass.ClearAsync(ReplicatedWrite.Of(operation, ack))
         : throw new ArgumentException($"a {typeof(T).Name} is not a state class of a grain: empty it in a change.", nameof(state));
 
+    /// <summary>
+    /// Changes a state class, and sets each <see cref="AddsUpAttribute"/> number that it changes, where an ordinary change adds the
+    /// difference. Two sites that both reset a sum to 0 leave 0. What another site adds concurrently counts on top.
+    /// </summary>
+    /// <param name="state">The state.</param>
+    /// <param name="change">Gets the value and returns the next one. Must be pure: it may be called again.</param>
+    /// <param name="operation">Idempotency key: a retry has no effect in this site for 24 h.</param>
+    /// <param name="ack">When it is acknowledged.</param>
+    /// <returns>False if the operation was already applied.</returns>
+    /// <exception cref="ArgumentException">The state merges by itself, and has its own methods.</exception>
+    public static Task<bool> ResetAsync<T>(
+        this IReplicatedState<T> state, Func<T, T> change, Operation operation = default, Ack ack = Ack.Local)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        return state is ReplicatedClassState<T> ofClass
+            ? ofClass.ResetAsync(change, ReplicatedWrite.Of(operation, ack))
+            : throw new ArgumentException($"a {typeof(T).Name} is not a state class of a grain: use its own methods.", nameof(state));
+    }
+
+    /// <summary>Changes a state class in place, and sets each <see cref="AddsUpAttribute"/> number that it changes.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="change">Gets a private copy and modifies it.</param>
+    /// <param name="operation">Idempotency key: a retry has no effect in this site for 24 h.</param>
+    /// <param name="ack">When it is acknowledged.</param>
+    /// <inheritdoc cref="ResetAsync{T}(IReplicatedState{T}, Func{T, T}, Operation, Ack)"/>
+    public static Task<bool> ResetAsync<T>(
+        this IReplicatedState<T> state, Action<T> change, Operation operation = default, Ack ack = Ack.Local)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        return state.ResetAsync(
+            value =>
+            {
+                change(value);
+                return value;
+            },
+            operation, ack);
+    }
+
+    /// <summary>Do not use: an async change would be written before it has finished.</summary>
+    [Obsolete("A change cannot be asynchronous: await first, then change the state with the result.", error: true)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<bool> ResetAsync<T>(
+        this IReplicatedState<T> state, Func<T, Task> change, Operation operation = default, Ack ack = Ack.Local)
+        where T : class => throw new NotSupportedException("a change cannot be asynchronous.");
+
     /// <summary>Do not use: an async change would be written before it has finished.</summary>
     [Obsolete("A change cannot be asynchronous: await first, then change the state with the result.", error: true)]
     [EditorBrowsable(EditorBrowsableState.Never)]

@@ -100,16 +100,13 @@ internal sealed class ReplicatedClassState<T>(
         return next;
     }
 
-    /// <summary>Resets the state.</summary>
-    public Task<bool> ClearAsync(ReplicatedWrite write = default) => ToldFailures.TellAsync(ApplyAsync(
-        (now, m) =>
-        {
-            var delta = MergedClass.Clear(now, m, formats.Format);
-            // Remembered even though nothing changed: a retry must not undo later writes.
-            if (m.IsEmpty && !write.Operation.IsNone) m.Mint();
-            return delta;
-        },
-        write, CancellationToken.None));
+    /// <summary>Removes the state.</summary>
+    public Task<bool> ClearAsync(ReplicatedWrite write = default) =>
+        ApplyOnceAsync((now, m) => MergedClass.Clear(now, m, formats.Format), write);
+
+    /// <summary>Writes a change that sets its sums. Format 1 can only add to them.</summary>
+    public Task<bool> ResetAsync(Func<T, T> change, ReplicatedWrite write) => ApplyOnceAsync(
+        (now, m) => of.Change(now, change, m, ClassFormat.Two, ReferenceEquals(now, _of) ? _value : null, resets: true), write);
 
     /// <summary>Deactivates once the current calls finish, so that later calls start from the stored state.</summary>
     public void End() =>
@@ -171,6 +168,17 @@ internal sealed class ReplicatedClassState<T>(
                 + "before it. It may come from an older export, and would then count twice. Nothing was changed. Give that site an empty "
                 + "database or that of another site, or remove the row."));
     }
+
+    private Task<bool> ApplyOnceAsync(Func<MergedValue, MutationContext, MergedValue> change, ReplicatedWrite write) =>
+        ToldFailures.TellAsync(ApplyAsync(
+            (now, m) =>
+            {
+                var delta = change(now, m);
+                // Remembered even though nothing changed: a retry must not undo later writes.
+                if (m.IsEmpty && !write.Operation.IsNone) m.Mint();
+                return delta;
+            },
+            write, CancellationToken.None));
 
     private Task<bool> ApplyAsync(
         Func<MergedValue, MutationContext, MergedValue> change, ReplicatedWrite write, CancellationToken cancellationToken)

@@ -57,7 +57,7 @@ public sealed class MergedClassFormatTests
         copies.Change(0, basket => (basket.Visits, basket.Lines["tea"]) = (12, new("Tea", 4.50m) { Quantity = 2 }));
         copies.Change(0, basket => basket.Visits++);
         copies.Meet();
-        copies.Change(1, basket => (basket.Visits, basket.Home, basket.Log) = (0, new("Main 1", "Basel"), ["one"]));
+        copies.Reset(1, basket => (basket.Visits, basket.Home, basket.Log) = (0, new("Main 1", "Basel"), ["one"]));
         copies.Change(1, basket => basket.Route.Insert(0, new("Bern", 1)));
         copies.Change(1, basket => basket.Tags.SymmetricExceptWith(["w", "y"]));
         copies.Change(0, basket => basket.Visits += 3);

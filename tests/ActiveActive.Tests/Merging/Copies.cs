@@ -44,6 +44,16 @@ internal sealed class Copies<T> where T : class
         return value;
     });
 
+    /// <summary>Changes it, and sets the sums that it changes.</summary>
+    public void Reset(int site, Action<T> change) => Write(site, (now, m) => _classes.Of<T>().Change(
+        now,
+        value =>
+        {
+            change(value);
+            return value;
+        },
+        m, Format, resets: true));
+
     public void Import(int site, T former) =>
         Write(site, (now, m) => _classes.Of<T>().Import(now, [(Names[0], former), (Names[1], former)], m, Format));
 

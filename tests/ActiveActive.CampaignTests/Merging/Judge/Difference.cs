@@ -124,7 +124,7 @@ internal sealed class Difference(Write write, OpenResults open, Mistake mistake)
 
     private void Count(string path, Shape shape, Node before, decimal after)
     {
-        var isReset = after == 0 && mistake != Mistake.ResetSubtracts;
+        var isReset = after == 0 && mistake == Mistake.ZeroResets;
         if (!isReset && before.Sums.Count > 1) open.Add(path, Gap.TwoBeginnings);
         if (isReset || before.Sums[0] != before.Amount) Note(Act.Reset, path, shape, amount: isReset ? 0 : before.Amount);
         if (!isReset) Note(Act.Add, path, shape, amount: after - before.Amount);

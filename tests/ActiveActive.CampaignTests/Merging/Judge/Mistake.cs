@@ -27,7 +27,7 @@ public enum Mistake
     EarlierMoveWins,
 
     /// <summary>Rule 7.</summary>
-    ResetSubtracts,
+    ZeroResets,
 
     /// <summary>The rule for imported values.</summary>
     ImportIsAssigned,
