@@ -49,7 +49,7 @@ internal static class MergeRules
         if (IsLeaf(type) || Has(type, Converter) || !seen.Add(type)) return;
         if (NotStored(type) is { } reason) problems.Add($"{at} cannot be stored: {reason}");
         else if (EntryOf(type) is { } entry) LookAtStorage(entry, $"{at}[]", seen, problems);
-        else if (!NamespaceOf(type).StartsWith("System", System.StringComparison.Ordinal) || type.IsTupleType)
+        else if (!IsUnion(type) && (!NamespaceOf(type).StartsWith("System", System.StringComparison.Ordinal) || type.IsTupleType))
             foreach (var member in MembersOf(type).Where(member => !member.Has(Converter) && !member.Has("JsonExtensionDataAttribute")))
                 LookAtStorage(member.Type, $"{at}.{member.Name}", seen, problems);
         foreach (var derived in DerivedFrom(type)) LookAtStorage(derived, $"{at}({derived.Name})", seen, problems);

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Reflection;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
@@ -18,6 +19,9 @@ internal static class StateSymbols
         ["System.Collections.Generic.IDictionary<TKey, TValue>", "System.Collections.Generic.IReadOnlyDictionary<TKey, TValue>"];
 
     private static readonly HashSet<string> Lists = ["System.Collections.Generic.IEnumerable<T>"];
+
+    /// <summary>Null in a compiler before C# 15, which also loads this analyzer.</summary>
+    private static readonly PropertyInfo? IsClosed = typeof(ITypeSymbol).GetProperty("IsClosed");
 
     /// <summary>The stored members of a class: its fields, named after the properties that expose them.</summary>
     public static IEnumerable<StoredMember> MembersOf(ITypeSymbol type)
@@ -87,9 +91,22 @@ internal static class StateSymbols
     /// <summary>Whether a class or one of its base classes has an attribute.</summary>
     public static bool Inherits(ITypeSymbol type, string attribute) => Levels(type).Any(level => Has(level, attribute));
 
-    public static IEnumerable<ITypeSymbol> DerivedFrom(ITypeSymbol type) => type.GetAttributes()
-        .Where(a => a.AttributeClass?.Name == "JsonDerivedTypeAttribute").Select(a => a.ConstructorArguments.FirstOrDefault().Value)
-        .OfType<ITypeSymbol>();
+    /// <summary>What a value of a type may be instead: the cases of a union, or the derived classes that are stored by name.</summary>
+    public static IEnumerable<ITypeSymbol> DerivedFrom(ITypeSymbol type)
+    {
+        if (IsUnion(type))
+            return ((INamedTypeSymbol)type).InstanceConstructors
+                .Where(made => made is { DeclaredAccessibility: Accessibility.Public, Parameters.Length: 1 })
+                .Select(made => made.Parameters[0].Type);
+        if (IsClosed?.GetValue(type) is true || Has(type, "IsClosedTypeAttribute"))
+            return TypesIn(type.ContainingModule.GlobalNamespace)
+                .Where(other => SymbolEqualityComparer.Default.Equals(other.BaseType?.OriginalDefinition, type.OriginalDefinition));
+        return type.GetAttributes().Where(a => a.AttributeClass?.Name == "JsonDerivedTypeAttribute")
+            .Select(a => a.ConstructorArguments.FirstOrDefault().Value).OfType<ITypeSymbol>();
+    }
+
+    public static bool IsUnion(ITypeSymbol type) => type is INamedTypeSymbol && (Has(type, "UnionAttribute")
+        || type.Interfaces.Any(face => face.ToDisplayString() == "System.Runtime.CompilerServices.IUnion"));
 
     public static string Name(ITypeSymbol type) =>
         type.WithNullableAnnotation(NullableAnnotation.None).ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat);
@@ -103,6 +120,9 @@ internal static class StateSymbols
             level = level.BaseType)
             yield return level;
     }
+
+    private static IEnumerable<ITypeSymbol> TypesIn(INamespaceOrTypeSymbol outer) => outer.GetMembers().OfType<INamespaceOrTypeSymbol>()
+        .SelectMany(inner => inner is ITypeSymbol type ? TypesIn(type).Prepend(type) : TypesIn(inner));
 
     private static bool IsAuto(IPropertySymbol property) => property.ContainingType.GetMembers().OfType<IFieldSymbol>()
         .Any(field => SymbolEqualityComparer.Default.Equals(field.AssociatedSymbol, property) || Returns(property, field));

@@ -56,6 +56,7 @@ internal static class AddsUpMarks
         IEnumerable<Type?> parts =
         [
             info.ElementType, (info.Converter as IRebuilt)?.Stored,
+            .. (info.Converter as IUnionCases)?.Cases ?? [],
             .. info.PolymorphismOptions?.DerivedTypes.Select(d => d.DerivedType) ?? [],
             .. info.Properties.Where(p => IsStored(p) && !PlacesOf(p).Any(Has<OneValueAttribute>)).Select(p => p.PropertyType),
         ];

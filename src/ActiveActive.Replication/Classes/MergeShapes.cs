@@ -86,9 +86,9 @@ internal sealed class MergeShapes(JsonSerializerOptions json, bool isFormatOne =
         if (type.IsDefined(typeof(OneValueAttribute), inherit: true)) return Whole(() => PartsOf(type, null));
         var info = json.GetTypeInfo(type);
         if (info.PolymorphismOptions is not null)
-            return RefusedInside(type, "has [JsonDerivedType]") ?? Whole(() => PartsOf(type, null));
+            return RefusedInside(type, "is closed or has [JsonDerivedType],") ?? Whole(() => PartsOf(type, null));
         if (info is { Kind: JsonTypeInfoKind.None, Converter: not IRebuilt })
-            return RefusedInside(type, "has a [JsonConverter]") ?? MergeShape.Value;
+            return RefusedInside(type, info.Converter is IUnionCases ? "is a union" : "has a [JsonConverter]") ?? MergeShape.Value;
         return info.Kind == JsonTypeInfoKind.Object && type.IsValueType && (isFormatOne || AddsUpMarks.FindIn(type, json) is null)
             ? Whole(() => PartsOf(type, null)) : PartsOf(type, null);
     }

@@ -14,8 +14,8 @@ namespace ActiveActive.Store;
 /// member and a remedy.
 /// </summary>
 /// <remarks>
-/// <para>The reader supplies the type; the bytes name none (X2). So a class can be renamed or moved, and bytes cannot make the reader load
-/// a type. Only Orleans' own handles name their class, which Orleans checks as it does in a call.</para>
+/// <para>The reader supplies the type; the bytes at most choose among the cases that it declares (X2). So they cannot make the reader
+/// load a type. Only Orleans' own handles name their class, which Orleans checks as it does in a call.</para>
 /// <para>Thread-safe. Each type is checked once; checks that depend on the value run while it is written, without a second pass.</para>
 /// </remarks>
 public sealed class StateCodec

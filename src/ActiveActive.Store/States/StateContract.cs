@@ -22,10 +22,13 @@ internal static class StateContract
         new DefaultJsonTypeInfoResolver
         {
             Modifiers =
-            { RefusedTypes.Or(info => StateMembers.Complete(info, writesComputed)), RefusedTypes.Or(StateCollections.Complete) }
+            {
+                RefusedTypes.Or(ClosedTypes.Complete), RefusedTypes.Or(info => StateMembers.Complete(info, writesComputed)),
+                RefusedTypes.Or(StateCollections.Complete),
+            }
         },
         new EnumConverters(), new GrainReferenceConverters(grains), new HandleConverters(handles), new TextConverters(),
-        new RebuiltConverters());
+        new RebuiltConverters(), new UnionConverters());
 
     private static JsonSerializerOptions Base(IJsonTypeInfoResolver resolver, params JsonConverter[] converters)
     {

@@ -68,6 +68,8 @@ internal sealed class StateTypeCheck(JsonSerializerOptions json)
                     break;
                 default:
                     if (info.Converter is IRebuilt rebuilt) Look(rebuilt.Stored, at);
+                    else if (info.Converter is IUnionCases union)
+                        foreach (var one in union.Cases) Look(one, $"{at}({one.Name})");
                     else if (info.Converter.GetType().Assembly == typeof(JsonConverter).Assembly)
                         throw new NotSupportedException(Remedy(type));
                     break;
@@ -99,7 +101,8 @@ internal sealed class StateTypeCheck(JsonSerializerOptions json)
         {
             throw new NotSupportedException(
                 $"{NameOf(info.Type)} is {(info.Type.IsInterface ? "an interface" : "abstract")}, and what is stored does not name types. "
-                + "Put [JsonDerivedType(typeof(…), \"a name\")] on it for each class it may be, or declare the class itself.");
+                + "Put [JsonDerivedType(typeof(…), \"a name\")] on it for each class it may be, make it closed, or declare the class "
+                + "itself.");
         }
 
         foreach (var member in info.Properties)

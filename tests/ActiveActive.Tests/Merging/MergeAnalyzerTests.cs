@@ -65,7 +65,7 @@ public sealed class MergeAnalyzerTests
     [InlineData("public Part? Best { get; set; } public record struct Part(int Likes);", "[AddsUp] on Part.Likes")]
     [InlineData("public Part? Best { get; set; } [OneValue] public record struct Part(int Likes);", null)]
     [InlineData("[LatestWins] public List<Part> Parts { get; } = []; public sealed record Part(int Likes, [AddsUp] int Sum);", null)]
-    [InlineData("public Part? Best { get; set; } public sealed record Part([LatestWins] int Likes, [Key] int Id);", null)]
+    [InlineData("public Part? Best { get; set; } public sealed record Part([LatestWins] int Likes, [property: Key] int Id);", null)]
     [InlineData("public List<int> Ids { get; } = []; public List<(int, int)> Moves { get; } = []; public DayOfWeek Day;", null)]
     [InlineData("public int[,]? Grid { get; set; } public TimeSpan Took { get; set; } public char Letter; public bool IsOn;", null)]
     [InlineData("private int _cents; [LatestWins] public int Price { get => _cents + 0; set => _cents = value; }", null)]
@@ -88,6 +88,29 @@ public sealed class MergeAnalyzerTests
     [InlineData("StateGrain([ReplicatedState(\"s\"), LatestWins] IPersistentState<Dictionary<string, int>> state)", null)]
     public Task Parameter_AsItIsTyped_IsJudgedAsByTheSilo(string grain, string? named) => JudgeAsync(
         "public sealed class Box<T> { public T? Value { get; set; } [AddsUp] public double Sum { get; set; } }", grain, named);
+
+    /// <summary>Orleans pins this test's compiler to one before C# 15, so the class is written as the compiler emits it.</summary>
+    [Theory, InlineData("int Cents", null), InlineData("[AddsUp] int Cents", "Cash.Cents"), InlineData("object Any", "State.By(Cash).Any")]
+    public Task ClosedClass_AsItIsEmitted_IsJudgedAsByTheSilo(string member, string? named) => Class_AsItIsTyped_IsJudgedAsByTheSilo(
+        $$"""
+        public Pay? By { get; set; }
+        [System.Runtime.CompilerServices.IsClosedType(DerivedTypes = [typeof(Cash)])] public abstract record Pay;
+        public sealed record Cash({{member}}) : Pay;
+        """,
+        named);
+
+    [Theory, InlineData("int", null), InlineData("Line", "Line.Quantity"), InlineData("Action", "State.Best(Action)")]
+    public Task Union_AsItIsEmitted_IsJudgedAsByTheSilo(string other, string? named) => Class_AsItIsTyped_IsJudgedAsByTheSilo(
+        $$"""
+        public Pet? Best { get; set; }
+        [System.Runtime.CompilerServices.Union] public struct Pet : System.Runtime.CompilerServices.IUnion
+        {
+            public Pet(string value) { Value = value; }
+            public Pet({{other}} value) { Value = value; }
+            public object? Value { get; }
+        }
+        """,
+        named);
 
     private static async Task JudgeAsync(string state, string grain, string? named)
     {
