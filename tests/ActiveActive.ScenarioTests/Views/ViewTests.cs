@@ -83,6 +83,29 @@ public sealed class ViewTests : ViewConformance
         Assert.All(conditions, condition => Assert.Throws<InvalidRequestException>(() => new ConditionReader(new(new())).Read(condition)));
     }
 
+    [Fact]
+    public void Row_WithDerivedClassesAndUnions_NamesEachKind()
+    {
+        var json = new ViewJson(new());
+        var kinds = new Kinds([new Cash(), new Voucher()], [new Prize(new Cash()), TimeSpan.FromMinutes(1), default], new Cat(), new Van());
+
+        Assert.Equal(
+            """{"payments":[{"$type":"Cash"},{"$type":"Voucher"}],"prizes":[{"$type":"Payment","value":{"$type":"Cash"}},"""
+            + """{"$type":"TimeSpan","value":60},{}],"pet":{"names":[],"$type":"cat"},"car":{"$type":"Van"}}""",
+            json.Render(kinds, typeof(Kinds))!.ToJsonString());
+        Assert.Equal("{}", json.Render(new Car(), typeof(Car))!.ToJsonString());
+        Assert.Null(new DeclaredView(typeof(Kinds), typeof(PlainParcelGrain), "").ProblemAmong([], new()));
+    }
+
+    [Fact]
+    public void Shape_OfAClassThatMayBeDerivedFrom_SaysThatItsRowsNameKinds()
+    {
+        var shape = new ViewJson(new()).ShapeOf(typeof(Kinds)).ToArray();
+
+        Assert.Contains($"{typeof(Car)} names derived classes", shape);
+        Assert.Contains($"{typeof(Pet)}.$type = cat: {typeof(Cat)}", shape);
+    }
+
     protected override Task LoseWritesAsync(TestSite site) => Task.Run(site.LoseStore);
 
     [StateView("x; drop")]
@@ -103,6 +126,21 @@ public sealed class ViewTests : ViewConformance
     }
 
     private sealed class Cat : Pet;
+
+    [StateView("kinds")]
+    private sealed record Kinds(Payment[] Payments, Prize[] Prizes, Pet Pet, Car Car);
+
+    private closed record Payment;
+
+    private sealed record Cash : Payment;
+
+    private sealed record Voucher : Payment;
+
+    private union Prize(Payment, TimeSpan);
+
+    private record Car;
+
+    private sealed record Van : Car;
 
     /// <summary>Equals null.</summary>
     private sealed class Odd

@@ -109,7 +109,8 @@ internal sealed class ConditionReader(ViewJson json)
 
     private ViewFilter Compare(Expression part, Place member, ExpressionType how, object? value)
     {
-        if (json.FormOf(member.Type) is var form && form != JsonForm.Scalar && (value is not null || form == JsonForm.AsStored))
+        var form = json.FormOf(member.Type);
+        if (form != JsonForm.Scalar && (value is not null || form is JsonForm.AsStored or JsonForm.Union))
             throw Refusal(part, $"it does not compare a {StateTypeCheck.NameOf(member.Type)}");
         var known = value is null ? null : Scalar(part, member.Type, value);
         if (how == ExpressionType.Equal) return new Equal(member.Path, known);

@@ -48,6 +48,7 @@ internal sealed class ViewJson(StateCodec states)
         { Kind: JsonTypeInfoKind.Object } when type != typeof(object) => JsonForm.Object,
         { Kind: JsonTypeInfoKind.Enumerable } when type.IsAssignableTo(typeof(IEnumerable)) => JsonForm.Array,
         { Kind: JsonTypeInfoKind.Dictionary, KeyType: { } key } when IsKey(key) => JsonForm.Dictionary,
+        { Converter: IUnionCases } => JsonForm.Union,
         _ => JsonForm.AsStored,
     };
 
@@ -66,7 +67,14 @@ internal sealed class ViewJson(StateCodec states)
                 foreach (Enum value in Enum.GetValues(type)) yield return WordOf(value);
             left.Push(InfoOf(type).KeyType);
             left.Push(InfoOf(type).ElementType);
-            foreach (var derived in InfoOf(type).PolymorphismOptions?.DerivedTypes ?? []) left.Push(derived.DerivedType);
+            foreach (var one in (InfoOf(type).Converter as IUnionCases)?.Cases ?? []) left.Push(one);
+            if (!type.IsSealed && FormOf(type) == JsonForm.Object) yield return $"{type} names derived classes";
+            foreach (var derived in InfoOf(type).PolymorphismOptions?.DerivedTypes ?? [])
+            {
+                left.Push(derived.DerivedType);
+                yield return $"{type}.{KindOf(type)} = {derived.TypeDiscriminator}: {derived.DerivedType}";
+            }
+
             foreach (var member in MembersOf(type))
             {
                 left.Push(member.PropertyType);
@@ -80,8 +88,8 @@ internal sealed class ViewJson(StateCodec states)
     {
         JsonForm.Scalar => Scalar(value),
         _ when depth > MaxDepth => throw new FormatException($"it is nested more than {MaxDepth} deep."),
-        JsonForm.Object => new JsonObject(MembersOf(type).UnionBy(MembersOf(value.GetType()), member => member.Name)
-            .Select(member => KeyValuePair.Create(member.Name, Render(member.Get!(value), member.PropertyType, depth + 1)))),
+        JsonForm.Object => RenderObject(value, Plain(type), depth),
+        JsonForm.Union => RenderUnion(value, (IUnionCases)InfoOf(type).Converter, depth),
         JsonForm.Array => new JsonArray(
             [.. ((IEnumerable)value).Cast<object?>().Select(item => Render(item, InfoOf(type).ElementType!, depth + 1))]),
         JsonForm.Dictionary => new JsonObject(((IDictionary)value).Keys.Cast<object>().Select(
@@ -118,6 +126,23 @@ internal sealed class ViewJson(StateCodec states)
         JsonValue value when value.TryGetValue(out string? text) => Escape(text),
         _ => stored?.DeepClone(),
     };
+
+    /// <summary>The member that names an object's derived class.</summary>
+    private string KindOf(Type type) => InfoOf(type).PolymorphismOptions?.TypeDiscriminatorPropertyName ?? UnionConverters.Kind;
+
+    private JsonObject RenderObject(object value, Type declared, int depth)
+    {
+        var type = value.GetType();
+        var shown = new JsonObject(MembersOf(declared).UnionBy(MembersOf(type), member => member.Name)
+            .Select(member => KeyValuePair.Create(member.Name, Render(member.Get!(value), member.PropertyType, depth + 1))));
+        var name = InfoOf(declared).PolymorphismOptions?.DerivedTypes.FirstOrDefault(one => one.DerivedType == type).TypeDiscriminator;
+        // Orleans' serializers also store derived classes that no attribute names.
+        if (name is not null || type != declared) shown[KindOf(declared)] = Scalar(name ?? StateTypeCheck.NameOf(type));
+        return shown;
+    }
+
+    private JsonObject RenderUnion(object value, IUnionCases union, int depth) => union.Open(value) is ({ } type, var held)
+        ? new() { [UnionConverters.Kind] = UnionConverters.NameOf(type), [UnionConverters.Value] = Render(held, type, depth + 1) } : [];
 }
 
 /// <summary>How a view shows a type.</summary>
@@ -127,6 +152,7 @@ internal enum JsonForm
     Object,
     Array,
     Dictionary,
+    Union,
 
     /// <summary>In its stored form, which queries cannot compare.</summary>
     AsStored,
