@@ -27,6 +27,17 @@ public sealed class ViewTests : ViewConformance
     }
 
     [Fact]
+    public void Condition_WithAGuardInEachBranch_StopsAtTheGuards()
+    {
+        List<int>? none = null;
+        Expression<Func<Parcel, bool>> never = p => ((p.IsPaid && none != null) || (p.Seed > 1 && none != null)) && p.Seed == none.Count;
+        Expression<Func<Parcel, bool>> always = p => ((p.IsPaid || none == null) && (p.Seed > 1 || none == null)) || p.Seed == none!.Count;
+
+        Assert.Equal(new ViewFilter.Always(false), new ConditionReader(new(new())).Read(never));
+        Assert.Equal(new ViewFilter.Always(true), new ConditionReader(new(new())).Read(always));
+    }
+
+    [Fact]
     public void Views_OfOneNameOrOfAnUnfitOne_AreRefusedByName()
     {
         DeclaredView[] views =

@@ -62,9 +62,11 @@ internal sealed class ConditionReader(ViewJson json)
         };
 
     // And, Or and Negate keep a constant result constant, so that a guard decides wherever it stands in a chain.
-    private static ViewFilter And(ViewFilter left, ViewFilter right) => right is Always(false) ? right : new Both(left, right);
+    private static ViewFilter And(ViewFilter left, ViewFilter right) =>
+        right is Always(false) || left is Always(true) ? right : new Both(left, right);
 
-    private static ViewFilter Or(ViewFilter left, ViewFilter right) => right is Always(true) ? right : new Either(left, right);
+    private static ViewFilter Or(ViewFilter left, ViewFilter right) =>
+        right is Always(true) || left is Always(false) ? right : new Either(left, right);
 
     private static ViewFilter Negate(ViewFilter filter) => filter is Always(var holds) ? new Always(!holds) : new Not(filter);
 
