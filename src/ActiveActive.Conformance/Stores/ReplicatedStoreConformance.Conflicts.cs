@@ -69,6 +69,22 @@ public abstract partial class ReplicatedStoreConformance
             listed);
     }
 
+    [Fact]
+    public async Task Conflicts_AsManyAsGrainsKeep_AreWrittenAtOnceAndAllRead()
+    {
+        const int Most = ConflictRules.MostPerGrain;
+        await using var store = await ConnectAsync();
+        var grains = Enumerable.Range(0, 4000).Select(i => Grain($"full/{i}")).Where(g => g.Partition == 11).Take(4).Select(g => g.Key)
+            .ToArray();
+        var full = Entries(Most, [.. Enumerable.Range(0, Most).Select(slot => (slot, slot))]);
+
+        await Task.WhenAll(grains.Select(grain => store.WriteAsync(11, Write(store, grain, 0, "s", 0, null) with { Conflicts = full })));
+
+        Assert.Equal(Enumerable.Range(0, Most), (await store.ReadAsync(grains[0])).Conflicts.Select(c => c.Slot).Order());
+        Assert.Equal(Most, (await store.Data.Notes.ReadConflictsAsync(grains[1], 0, Most)).Count);
+        Assert.Equal(4 * Most, (await store.Conflicts.ListAsync(11, null, null, null, 5 * Most)).Marks.Count);
+    }
+
     private static ConflictEntries Entries(long count, params (int Slot, int At)[] slots) =>
         new([.. slots.Select(s => new ConflictSlot(s.Slot, s.At, Bytes($"{s.Slot} at {s.At}")))], count, 0, []);
 }

@@ -54,11 +54,11 @@ public sealed class ReplicationSection
 
     /// <summary>Maximum conflicts listed per partition; a new one evicts the oldest.</summary>
     [Description("maximum conflicts listed, in each of the 64 partitions")]
-    public int MaxConflicts { get; set; } = 4_096;
+    public int MaxConflicts { get; set; } = 65_536;
 
-    /// <summary>Maximum conflicts kept per grain; 1 to 64.</summary>
+    /// <summary>Maximum conflicts kept per grain; 1 to 2,048.</summary>
     [Description("maximum conflicts kept per grain")]
-    public int ConflictsPerGrain { get; set; } = 16;
+    public int ConflictsPerGrain { get; set; } = 2_048;
 
     /// <summary>Whether to also record writes that merged without loss, such as both sites' counts. They are counted either way.</summary>
     [Description("true also records lossless merges")]

@@ -9,7 +9,7 @@ namespace ActiveActive.PostgreSql;
 internal sealed partial class PostgresSchema(string serviceId)
 {
     /// <summary>The version that <see cref="ScriptFrom"/> makes.</summary>
-    public const int Version = 3;
+    public const int Version = 4;
 
     private readonly ConcurrentDictionary<string, string> _statements = new(StringComparer.Ordinal);
 

@@ -24,7 +24,7 @@ internal static class GrainRows
     private const string All = $"""
         {State}, {Life}, g.operation_count, g.archived_count, g.archived_newest, g.lost, g.conflict_count,
         ARRAY(SELECT (slot, at, content)::aa.slot_data FROM aa.grain_operation WHERE grain = g.id),
-        ARRAY(SELECT (slot, 0, content)::aa.slot_data FROM aa.grain_conflict WHERE grain = g.id AND g.conflict_count > 0)
+        ARRAY(SELECT (slot, 0, content)::aa.slot_data FROM aa.grain_conflict WHERE grain IN (g.id, -g.id) AND g.conflict_count > 0)
         """;
 
     private const string Grains =

@@ -31,7 +31,10 @@ internal sealed class PostgresNotes(PostgresCalls store, IncarnationGuard guard,
             .ConfigureAwait(false);
 
     public async Task<IReadOnlyList<byte[]>> ReadConflictsAsync(string grain, int first, int count) => await store.ReadAsync(
-        "SELECT content FROM aa.grain_conflict WHERE grain = (SELECT id FROM aa.grain WHERE key = $1) AND slot >= $2 AND slot < $3",
+        """
+        SELECT content FROM aa.grain_conflict
+        WHERE grain = ANY ((SELECT ARRAY[id, -id] FROM aa.grain WHERE key = $1)::bigint[]) AND slot >= $2 AND slot < $3
+        """,
         [Utf8(grain), first, first + count], row => row.GetFieldValue<byte[]>(0)).ConfigureAwait(false);
 
     public Task NoteReplayAsync(string conflict, long at, int most) =>

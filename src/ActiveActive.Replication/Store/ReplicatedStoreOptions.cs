@@ -54,9 +54,9 @@ public sealed class ReplicatedStoreOptions
     public int MaxParked { get; set; } = 1_000;
 
     /// <summary>
-    /// Maximum conflicts listed per partition; a new one evicts the oldest, and evictions are counted. Default 4,096; at least 1.
+    /// Maximum conflicts listed per partition; a new one evicts the oldest, and evictions are counted. Default 65,536; at least 1.
     /// </summary>
-    public int MaxConflicts { get; set; } = 4_096;
+    public int MaxConflicts { get; set; } = 65_536;
 
     /// <summary>The same options for another store.</summary>
     internal ReplicatedStoreOptions For(ScriptedStoreOptions connection)

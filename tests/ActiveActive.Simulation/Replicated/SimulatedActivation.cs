@@ -19,7 +19,10 @@ internal sealed partial class SimulatedActivation
         (_silo, Grain) = (silo, grain);
         var isBusy = silo.Simulation.Options.Busy;
         var limits = new ReplicaLimits { SettleAttempts = 3, ArchivesOperations = true, RingSlots = isBusy ? 2 : OperationMemory.Capacity };
-        Replica = new GrainReplica<Basket>(grain, 1, limits, (ulong)silo.World.Random.NextInt64()) { WritesPatches = isBusy };
+        Replica = new GrainReplica<Basket>(grain, 1, limits, (ulong)silo.World.Random.NextInt64(), new() { DelaysBurial = false })
+        {
+            WritesPatches = isBusy,
+        };
     }
 
     public string Grain { get; }

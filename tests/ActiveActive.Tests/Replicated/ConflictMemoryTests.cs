@@ -26,6 +26,31 @@ public sealed class ConflictMemoryTests
         Assert.Equal(["k3", "k4", "k2"], second.Slots.Select(s => ConflictRecord.Decode(s.Content.Span)!.Path));
     }
 
+    [Theory, InlineData(30, "2 3"), InlineData(31, "0 1")]
+    public void Place_BesideEarlierRecords_TakesTheirSlotsOnlyAfterTheRetention(int days, string slots)
+    {
+        var found = Conflicts(4);
+        var earlier = Keep(new ConflictMemory("grain", [], 0), found.Take(2), ConflictRules.Default);
+        var memory = new ConflictMemory("grain", [.. earlier.Slots.Select(slot => slot with { At = 0 })], earlier.Count);
+
+        var later = memory.Place([.. found.Skip(2)], 1, true, ConflictRules.Default, Now.AddDays(days));
+
+        Assert.Equal((slots, 4L, 0), (Slots(later), later.Count, later.Lost));
+        Assert.Equal(days == 30, memory.HasRecent(ConflictRules.Default, Now.AddDays(days)));
+    }
+
+    [Fact]
+    public void Place_BeyondTheBytesOfAGrain_RecordsWithoutTheValueAndCountsIt()
+    {
+        var large = Conflicts(100).Select(conflict => conflict with { Value = new byte[60_000] });
+
+        var entries = Keep(new ConflictMemory("grain", [], 0), large, ConflictRules.Default);
+
+        Assert.Equal(100, entries.Slots.Count);
+        Assert.Equal(entries.Slots.Count(slot => ConflictRecord.Decode(slot.Content.Span)!.Replay is null), entries.Lost);
+        Assert.InRange(entries.Size, ConflictMemory.MostBytes, ConflictMemory.MostBytes + 100_000);
+    }
+
     [Fact]
     public void Place_ConflictMetAgain_KeepsItsSlotAlsoAfterAReload()
     {

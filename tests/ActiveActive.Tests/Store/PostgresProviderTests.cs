@@ -69,6 +69,7 @@ public sealed class PostgresProviderTests
     [InlineData(1, "846054d70fbe57dec4177238532253c5818d6ab60d46a3ec3a43e442a437245c")]
     [InlineData(2, "a0e5b47f183d189447ef29eb6790817d41e8a9844f0a7b3c1eaaf7d1a712945a")]
     [InlineData(3, "9854afdc7cbf52e7d9f8337b12db12d2eeb9dbda343bc7af316a2f4f5dac0872")]
+    [InlineData(4, "b4618d7d42983341b4eba503410140d63f4863ade0b4035b13fca45c44a45470")]
     public void Schema_OfEachVersion_IsAsItWasCaptured(int version, string digest) => Assert.Equal(
         digest, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(new PostgresSchema("shop").ScriptOf(version)))));
 

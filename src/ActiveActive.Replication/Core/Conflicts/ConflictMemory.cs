@@ -4,15 +4,19 @@ using ActiveActive.Crdts;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// Assigns a grain's conflicts to a ring of slots, each a field of the grain's hash. A conflict that recurs, or supersedes one that a site
-/// has since resolved locally, reuses that slot, so the ring's content does not depend on batching.
+/// Assigns a grain's conflicts to slots, each a field of the grain's hash. A record keeps its slot for
+/// <see cref="ConflictRules.Retention"/>, unless the grain is at its limit. A conflict that recurs, or supersedes one that a site has since
+/// resolved locally, reuses that slot, so the ledger's content does not depend on batching.
 /// </summary>
-/// <remarks>Holds ids only; the records stay in the store. Not thread-safe.</remarks>
+/// <remarks>Holds ids, times and sizes only; the records stay in the store. Not thread-safe.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConflictMemory
 {
+    /// <summary>Records are read with their grain. Beyond so many bytes of them, a new one lacks the data to replay it.</summary>
+    internal const int MostBytes = 4 << 20;
+
     private readonly string _key;
-    private readonly string?[] _ids = new string?[ConflictRules.MostPerGrain];
+    private readonly Dictionary<int, Held> _slots = [];
 
     /// <summary>Restores what was stored.</summary>
     /// <param name="key">The grain's key in the store, the same in all sites.</param>
@@ -38,32 +42,27 @@ public sealed class ConflictMemory
     {
         ArgumentNullException.ThrowIfNull(found);
         ArgumentNullException.ThrowIfNull(rules);
-        var placed = new SortedDictionary<int, (string Id, MergeConflict Conflict)>();
-        var (count, lost) = (Count, 0);
-        foreach (var conflict in found)
+        var recorded = found.Where(conflict => !conflict.LosesNothing || rules.RecordsCombined).ToList();
+        if (recorded.Count == 0) return new ConflictEntries([], Count, 0, found);
+        var draft = new Draft(_slots, rules.PerGrain, ExpiredBefore(rules, now));
+        var placed = new SortedDictionary<int, ConflictSlot>();
+        var count = Count;
+        var lost = 0;
+        foreach (var conflict in recorded)
         {
-            if (conflict.LosesNothing && !rules.RecordsCombined) continue;
             var id = conflict.IdIn(_key);
-            var slot = Find(placed, id);
-            if (slot < 0 && conflict.ReplacedIdIn(_key) is { } replaced) slot = Find(placed, replaced);
-            if (slot < 0)
-            {
-                slot = (int)(count++ % rules.PerGrain);
-                if (placed.ContainsKey(slot) || _ids[slot] is not null) lost++;
-            }
-
-            placed[slot] = (id, conflict);
-        }
-
-        var slots = new List<ConflictSlot>(placed.Count);
-        foreach (var (slot, (id, conflict)) in placed)
-        {
+            var known = draft.Find(id) ?? draft.Find(conflict.ReplacedIdIn(_key));
+            var slot = known ?? draft.Next();
+            if (known is null) count++;
+            if (known is null && draft.IsInUse(slot)) lost++;
             var record = ConflictRecord.Of(conflict, id, schema, isOneField, rules, now);
-            if (record.Replay is null && !conflict.Replay.IsEmpty) lost++;
-            slots.Add(new ConflictSlot(slot, now.ToUnixTimeMilliseconds(), record.Encode()));
+            if (draft.BytesWithout(slot) > MostBytes) record = record with { Replay = null };
+            if (record.Replay is null && !conflict.LosesNothing) lost++;
+            placed[slot] = new ConflictSlot(slot, now.ToUnixTimeMilliseconds(), record.Encode());
+            draft.Put(slot, new Held(id, placed[slot].At, placed[slot].Content.Length));
         }
 
-        return new ConflictEntries(slots, count, lost, found);
+        return new ConflictEntries([.. placed.Values], count, lost, found);
     }
 
     /// <summary>Remembers what was stored.</summary>
@@ -74,23 +73,65 @@ public sealed class ConflictMemory
         Count = stored.Count;
     }
 
+    /// <summary>Whether a record is younger than the retention, so that its grain must stay in the store.</summary>
+    internal bool HasRecent(ConflictRules rules, DateTimeOffset now) => _slots.Values.Any(held => held.At >= ExpiredBefore(rules, now));
+
+    private static long ExpiredBefore(ConflictRules rules, DateTimeOffset now) =>
+        now.ToUnixTimeMilliseconds() - (long)rules.Retention.TotalMilliseconds;
+
     private void Put(IReadOnlyList<ConflictSlot> slots)
     {
-        foreach (var slot in slots) _ids[slot.Slot] = ConflictRecord.IdOf(slot.Content.Span);
+        foreach (var (slot, _, content) in slots)
+            _slots[slot] = new Held(ConflictRecord.IdOf(content.Span) ?? "", ConflictRecord.TimeOf(content.Span), content.Length);
     }
 
-    private int Find(SortedDictionary<int, (string Id, MergeConflict Conflict)> placed, string id)
+    private readonly record struct Held(string Id, long At, int Bytes);
+
+    /// <summary>The slots while one write fills them.</summary>
+    private sealed class Draft
     {
-        foreach (var (slot, (other, _)) in placed)
-            if (other == id) return slot;
-        for (var slot = 0; slot < _ids.Length; slot++)
-            if (_ids[slot] == id && !placed.ContainsKey(slot)) return slot;
-        return -1;
+        private readonly Dictionary<int, Held> _slots = [];
+        private readonly Dictionary<string, int> _byId = new(StringComparer.Ordinal);
+        private readonly PriorityQueue<(int Slot, Held Held), (long At, int Order)> _oldest = new();
+        private readonly int _most;
+        private readonly long _expiredBefore;
+        private long _bytes;
+        private int _order;
+        private int _free;
+
+        public Draft(Dictionary<int, Held> stored, int most, long expiredBefore)
+        {
+            _most = most;
+            _expiredBefore = expiredBefore;
+            foreach (var (slot, held) in stored.OrderBy(static pair => pair.Key)) Put(slot, held);
+        }
+
+        public int? Find(string? id) => id is not null && _byId.TryGetValue(id, out var slot) && _slots[slot].Id == id ? slot : null;
+
+        public bool IsInUse(int slot) => _slots.TryGetValue(slot, out var held) && held.At >= _expiredBefore;
+
+        public long BytesWithout(int slot) => _bytes - _slots.GetValueOrDefault(slot).Bytes;
+
+        /// <summary>The slot of an expired record, or else an empty one, or else that of the oldest record.</summary>
+        public int Next()
+        {
+            while (_oldest.TryPeek(out var first, out _) && _slots[first.Slot] != first.Held) _oldest.Dequeue();
+            while (_slots.ContainsKey(_free)) _free++;
+            return _oldest.TryPeek(out var oldest, out _) && (_free >= _most || !IsInUse(oldest.Slot)) ? oldest.Slot : _free;
+        }
+
+        public void Put(int slot, Held held)
+        {
+            _bytes = BytesWithout(slot) + held.Bytes;
+            _slots[slot] = held;
+            _byId[held.Id] = slot;
+            _oldest.Enqueue((slot, held), (held.At, _order++));
+        }
     }
 }
 
 /// <summary>One record of the conflict ledger and where its grain keeps it.</summary>
-/// <param name="Slot">Place in the grain's ring, 0 to <see cref="ConflictRules.MostPerGrain"/> - 1.</param>
+/// <param name="Slot">Place among the grain's records, 0 to <see cref="ConflictRules.MostPerGrain"/> - 1.</param>
 /// <param name="At">When it was recorded, in ms of Unix time.</param>
 /// <param name="Content">The stored form of a <see cref="ConflictRecord"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -111,14 +152,23 @@ public sealed record ConflictEntries(IReadOnlyList<ConflictSlot> Slots, long Cou
 /// <summary>Which conflicts of a grain are kept, and how they are shown.</summary>
 public sealed record ConflictRules
 {
-    /// <summary>Upper limit on records per grain.</summary>
-    public const int MostPerGrain = 64;
+    /// <summary>Upper limit on records per grain: a write may fill all of them, and Redis takes only so many fields at once.</summary>
+    public const int MostPerGrain = 2_048;
 
     /// <summary>The defaults.</summary>
     public static ConflictRules Default { get; } = new();
 
-    /// <summary>Records kept per grain; a new one replaces the oldest. Default 16, at most <see cref="MostPerGrain"/>.</summary>
-    public int PerGrain { get; init; } = 16;
+    /// <summary>
+    /// Records kept per grain; beyond that a new one replaces the oldest, which is counted as lost. Default and at most
+    /// <see cref="MostPerGrain"/>.
+    /// </summary>
+    public int PerGrain { get; init; } = MostPerGrain;
+
+    /// <summary>How long a record stays at least. After that, a new one takes its place, or it goes with its emptied grain.</summary>
+    internal TimeSpan Retention { get; init; } = TimeSpan.FromDays(30);
+
+    /// <summary>Whether an emptied grain stays for its records. Default true; a simulation does not run as long as the retention.</summary>
+    internal bool DelaysBurial { get; init; } = true;
 
     /// <summary>
     /// Largest discarded value kept, in encoded bytes. A longer one is recorded truncated and cannot be replayed. Default 64 KiB.

@@ -88,6 +88,21 @@ public sealed record ConflictRecord
         }
     }
 
+    /// <summary>The time of a stored form in ms of Unix time, which stands first in it; 0 if it is invalid.</summary>
+    internal static long TimeOf(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            var json = new Utf8JsonReader(bytes[Math.Min(IdLength, bytes.Length)..]);
+            return json.Read() && json.Read() && json.ValueTextEquals("at"u8) && json.Read() && json.TryGetDateTimeOffset(out var at)
+                ? at.ToUnixTimeMilliseconds() : 0;
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            return 0;
+        }
+    }
+
     private static bool IsWhole(ConflictSide? side) => side is { Site: not null, Write: not null, Value: not null };
 
     private static string PathOf(MergeConflict conflict, bool isOneField, IReadOnlyList<string> names)

@@ -21,6 +21,5 @@ internal static class GrainCopy
             ? new ConflictEntries([.. grain.Conflicts.Select(AtItsTime)], grain.ConflictCount, 0, []) : null,
     };
 
-    private static ConflictSlot AtItsTime(ConflictSlot slot) =>
-        slot with { At = ConflictRecord.Decode(slot.Content.Span)?.At.ToUnixTimeMilliseconds() ?? 0 };
+    private static ConflictSlot AtItsTime(ConflictSlot slot) => slot with { At = ConflictRecord.TimeOf(slot.Content.Span) };
 }

@@ -111,7 +111,7 @@ public sealed partial class GrainReplica<T>
                 {
                     LocalChange<T> local => Mutate(batch, local, now),
                     MergeChange<T> merge => Merge(batch, merge),
-                    BurialChange<T> burial => Bury(batch, burial),
+                    BurialChange<T> burial => Bury(batch, burial, now),
                     ForgettingChange<T> forgetting => Forget(batch, forgetting),
                     _ => throw new InvalidOperationException($"{change.GetType()} is not a replica change."),
                 }));

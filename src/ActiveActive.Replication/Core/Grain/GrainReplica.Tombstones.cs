@@ -31,11 +31,12 @@ public sealed partial class GrainReplica<T>
         return dead is null ? delta : delta.Without(LifeSet.Of(dead));
     }
 
-    private ChangeOutcome Bury(Batch batch, BurialChange<T> change)
+    private ChangeOutcome Bury(Batch batch, BurialChange<T> change, DateTimeOffset now)
     {
         Learn(change.Retired);
-        // A grain with writes still to ship cannot be buried yet.
-        change.Found = !State.Value.IsEmpty ? BurialOutcome.Alive : _pending.IsEmpty ? BurialOutcome.Buried : BurialOutcome.Busy;
+        // Writes that are still to ship would go with the grain, and so would its conflicts.
+        var isBusy = !_pending.IsEmpty || (_rules.DelaysBurial && _conflicts?.HasRecent(_rules, now) == true);
+        change.Found = !State.Value.IsEmpty ? BurialOutcome.Alive : isBusy ? BurialOutcome.Busy : BurialOutcome.Buried;
         var lives = State.Context.Lives.ToArray();
         change.Lives = LifeSet.Of(change.Found == BurialOutcome.Buried ? lives : lives.Where(_retired.Lives.Contains));
         return change.Found == BurialOutcome.Buried && _life is not null ? Make(batch, Ending.Life) : ChangeOutcome.AlreadyApplied;

@@ -47,7 +47,7 @@ public enum BurialOutcome
     /// <summary>The grain holds something.</summary>
     Alive = 0,
 
-    /// <summary>Unknown for now: the grain still has writes to ship, or is unreachable.</summary>
+    /// <summary>Unknown for now: the grain still has writes to ship or recent conflicts, or is unreachable.</summary>
     Busy = 1,
 
     /// <summary>It is a tombstone, or does not exist: buried.</summary>

@@ -28,7 +28,7 @@ if is_behind() then return {'behind'} end
 local lost, at = 0, tonumber(ARGV[5])
 for k = key, last_key do
   local last = at + 2 * tonumber(ARGV[at])
-  redis.call('ZADD', KEYS[k], unpack(ARGV, at + 1, last))
+  for from = at + 1, last, 200 do redis.call('ZADD', KEYS[k], unpack(ARGV, from, math.min(from + 199, last))) end
   lost = lost + redis.call('ZREMRANGEBYRANK', KEYS[k], '0', string.format('%.0f', -tonumber(ARGV[last_argument]) - 1))
   at = last + 1
 end
