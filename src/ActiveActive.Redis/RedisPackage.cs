@@ -22,9 +22,10 @@ internal sealed class RedisPackage : ISiloPackage
         public void PostConfigure(string? name, RedisStorageOptions options)
         {
             var own = options.GrainStorageSerializer ?? services.GetRequiredService<IGrainStorageSerializer>();
-            var ours = StateClassHosting.SerializerOf(services, store, own is StateSerializer or JsonGrainStorageSerializer ? null : own);
-            options.GrainStorageSerializer = name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME
-                ? ours : new StateClassHosting.OwnSerializer(own, ours);
+            var ours = StateClassHosting.SerializerOf(services, store);
+            // The site's store asks for ours, and so may an application.
+            options.GrainStorageSerializer = own is StateSerializer && name != ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME
+                ? ours : new StateClassHosting.OwnSerializer(own, ours, services);
         }
     }
 }

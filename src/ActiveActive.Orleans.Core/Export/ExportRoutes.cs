@@ -119,12 +119,9 @@ internal sealed class ExportRoutes(
 
     private ExportRoute Declared(Type grain, string subject, DeclaredState state)
     {
+        var forms = providers.FormsOf(state.Provider, state.IsTransactional);
         if (state.IsTransactional)
-            return Transactional(To(subject, state.Provider, state.Name, state.Type), state.Provider) with
-            {
-                Codec = providers.TransactionalForms,
-            };
-        var forms = providers.FormsOf(state.Provider);
+            return Transactional(To(subject, state.Provider, state.Name, state.Type), state.Provider) with { Codec = forms };
         if (!state.IsJournal) return To(subject, state.Provider, state.Name, state.Type) with { Codec = forms };
         if (StandInJournals.StoredTypeOf(grain, services) is { } journal)
             return To(subject, state.Provider, state.Name, journal) with

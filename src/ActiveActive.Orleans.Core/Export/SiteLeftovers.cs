@@ -2,13 +2,14 @@ using ActiveActive.Arbitration;
 using ActiveActive.Replication;
 using ActiveActive.Silo.Import;
 using Orleans.Metadata;
+using Orleans.Storage;
 
 namespace ActiveActive.Silo.Export;
 
 /// <summary>Names the data that is no shared state, and that plain Orleans will not find either. Thread-safe.</summary>
 internal sealed class SiteLeftovers(
     ExportRoutes routes, SharedGrains shared, SiteProviders providers, StoredKeys stored, GrainTypeResolver types, IGrainFactory grains,
-    IServiceProvider services)
+    ProviderReader reader, IServiceProvider services)
 {
     /// <returns>Null: it has one page.</returns>
     public async Task<string?> NameAsync(ExportStep step)
@@ -31,20 +32,34 @@ internal sealed class SiteLeftovers(
             step.Leave($"{type}, replicated states", grain.Name, "this silo runs without replicated state");
         foreach (var state in DeclaredState.Of(grain).Except(providers.SharedOf(grain)))
         {
-            if (providers.Named(state.Provider) is not { } storage || SiteProviders.SerializerOf(storage) is not StateSerializer) continue;
+            if (providers.Named(state.Provider) is not { } storage) continue;
+            var serializer = SiteProviders.SerializerOf(storage);
+            var writesOurFormat = serializer is StateSerializer;
+            if (!writesOurFormat && (serializer is not StateClassHosting.OwnSerializer || state.Provider == SiteProviders.Default))
+                continue;
             var subject = $"{type}, '{state.Name}'";
-            var reason = $"it is not shared, and plain Orleans cannot read what the Redis provider '{state.Provider}' has written here";
+            var reason = $"it is not shared, and plain Orleans cannot read what the Redis provider '{state.Provider}' has written here"
+                + (writesOurFormat ? "" : " under release 0.3.0: let the grain write its state once");
             try
             {
                 if (grain.ContainsGenericParameters) throw StoredKeys.Silent(grain.Name);
                 await foreach (var key in stored.ListAsync(storage, new(state.Provider, type, new(grain), state.Name), step.Stopping))
-                    step.Leave(subject, $"{type}/{key.Key}", reason);
+                    if (writesOurFormat || await MayHaveOurFormatAsync(storage, state, GrainId.Create(type, key.Key)))
+                        step.Leave(subject, $"{type}/{key.Key}", reason);
             }
             catch (InvalidRequestException)
             {
                 step.Leave(subject, grain.Name, reason); // its grains cannot be listed, so there may be some
             }
         }
+    }
+
+    private async Task<bool> MayHaveOurFormatAsync(IGrainStorage storage, DeclaredState state, GrainId grain)
+    {
+        var pass = PlainPass.Begin();
+        var type = state.IsJournal ? typeof(object) : state.Type;
+        var isThere = await reader.HasAsync(type, storage, new(state.Provider, state.Name, grain, state.IsTransactional));
+        return isThere is null || pass.HasMetOurFormat;
     }
 
     private async Task NameOutboxAsync(ExportStep step)

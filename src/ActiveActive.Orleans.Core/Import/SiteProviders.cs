@@ -25,18 +25,15 @@ internal sealed class SiteProviders(
     public bool AreShared => _areShared ??=
         services.GetRequiredService<SiloSettings>().Arbiter.Kind.Length > 0 && (grains.SharesStorage || strong.Any());
 
-    /// <summary>Each access to a transactional state gets a copy through the stored form, so that keeps what Orleans' copy does.</summary>
-    public StorageForms TransactionalForms =>
-        field ??= new(services, ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services));
-
     /// <summary>The forms in which strong state keeps a provider's states.</summary>
     public static StorageForms FormsOf(IGrainStorage? provider, IServiceProvider services) =>
         (provider as StrongGrainStorage)?.Forms ?? new(
             services, SerializerOf(MovingStorage.Unwrap(provider)) is { } own ? StateClassHosting.AsConfigured(own) : null);
 
-    public StorageForms FormsOf(string provider) => _forms.GetOrAdd(provider, name => FormsOf(Named(name), services));
+    public StorageForms FormsOf(string provider, bool isTransactional = false) =>
+        _forms.GetOrAdd(provider, name => FormsOf(Named(name), services)) is var forms && isTransactional ? forms.ForTransactions : forms;
 
-    public StorageForms FormsOf(FormerState state) => state.IsTransactional ? TransactionalForms : FormsOf(state.Provider);
+    public StorageForms FormsOf(FormerState state) => FormsOf(state.Provider, state.IsTransactional);
 
     public IGrainStorage? Named(string provider) =>
         services.GetKeyedService<IGrainStorage>(provider) is { } storage ? StandInStorage.Behind(storage) : null;

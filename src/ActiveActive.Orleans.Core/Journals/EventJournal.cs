@@ -20,6 +20,8 @@ internal sealed class EventJournal<TView, TEvent>(
 
     private string SnapshotName => $"{Place.Name}#snapshot";
 
+    private bool AllowsSnapshots => snapshots.Allows<TView, TEvent>(Host.GetType(), Place.Storage.Forms);
+
     /// <param name="fromVersion">The first.</param>
     /// <param name="length">The version after the last, whatever Orleans calls it.</param>
     public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length)
@@ -41,7 +43,7 @@ internal sealed class EventJournal<TView, TEvent>(
     protected override async Task StoreAsync(RaisedEvent<TEvent>[] events, Envelope envelope)
     {
         // Before, because Orleans counts the events as pending until this returns: no other turn may find them confirmed as well.
-        if (_untilSnapshot <= 0 && snapshots.Allows(Host.GetType())) await ReplayAsync();
+        if (_untilSnapshot <= 0 && AllowsSnapshots) await ReplayAsync();
         var version = checked(Confirmed.Version + events.Length);
         await _log.AppendAsync(events.Select(raised => raised.Bytes), envelope: envelope);
         foreach (var raised in events) Apply(Confirmed.View, raised.Entry!);
@@ -121,7 +123,7 @@ internal sealed class EventJournal<TView, TEvent>(
         var stored = head.Bytes < LeastBetweenSnapshots ? default : await Place.Cells.ReadAsideAsync(SnapshotName);
         var (view, from) = snapshots.Read<TView>(grain, stored) ?? (InitialState, head.Start);
         _untilSnapshot = Math.Max(LeastBetweenSnapshots, stored.Length) - await ReadAsync(from, head.End, raised => Apply(view, raised));
-        if (_untilSnapshot > 0 || !snapshots.Allows(grain)) return view;
+        if (_untilSnapshot > 0 || !AllowsSnapshots) return view;
         var snapshot = snapshots.Make(grain, view, head.End, Place.Cells.MaxBytes);
         if (snapshot is not null) await Place.Cells.WriteAsideAsync(SnapshotName, snapshot);
         _untilSnapshot = snapshot is null ? long.MaxValue : Math.Max(LeastBetweenSnapshots, snapshot.Length);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Reflection;
 using ActiveActive.Arbitration;
-using ActiveActive.Silo.Import;
+using Orleans.Storage;
 
 namespace ActiveActive.Silo.Journals;
 
@@ -10,7 +10,7 @@ namespace ActiveActive.Silo.Journals;
 /// Makes and reads snapshots. Orleans replays all events at each activation, so a snapshot is made and used only where that would give the
 /// same state. Thread-safe.
 /// </summary>
-internal sealed partial class JournalSnapshots(IServiceProvider services, SiteProviders providers, ILogger<JournalSnapshots> logger)
+internal sealed partial class JournalSnapshots(IServiceProvider services, ILogger<JournalSnapshots> logger)
 {
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
@@ -19,12 +19,17 @@ internal sealed partial class JournalSnapshots(IServiceProvider services, SitePr
     private readonly ConcurrentDictionary<Type, bool> _warned = new();
 
     /// <summary>Orleans' serializer keeps shared objects, and that of state classes keeps members without <c>[Id]</c>.</summary>
-    private StorageForms[] Forms => field ??= [providers.TransactionalForms, new(services, serializer: null)];
+    private StorageForms[] Forms => field ??=
+        [new(services, ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services)), new(services, serializer: null)];
 
-    /// <summary>Whether a class's events can change nothing of the grain but its state. If they can, that is logged once.</summary>
-    public bool Allows(Type grain) => _allowed.GetOrAdd(grain, type =>
+    /// <summary>Whether a class may have snapshots. If not, the reason is logged once.</summary>
+    /// <param name="grain">The class.</param>
+    /// <param name="ofEvents">The forms in which its events are stored.</param>
+    public bool Allows<TView, TEvent>(Type grain, StorageForms ofEvents) => _allowed.GetOrAdd(grain, type =>
     {
-        if (FindOtherEffects(type) is not { } obstacle) return true;
+        var obstacle = ofEvents.IsShapedByApplication<TEvent>() || ofEvents.IsShapedByApplication<TView>()
+            ? "the application's serializer or converters may encrypt what a snapshot would show." : FindOtherEffects(type);
+        if (obstacle is null) return true;
         LogNone(logger, type, obstacle);
         return false;
     });

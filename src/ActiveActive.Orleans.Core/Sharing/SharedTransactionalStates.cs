@@ -20,6 +20,6 @@ internal sealed class SharedTransactionalStates(
         context.ActivationServices.GetRequiredService<ProviderClaims>().Claim(context.GrainId, config.StateName, provider);
         return (ITransactionalState<TState>)StrongStateFactory.Create<TState>(
             context, new(config.StateName) { ImportFrom = provider, IsStandIn = true }, StrongStateForm.Transactional,
-            providers.TransactionalForms);
+            providers.FormsOf(provider, isTransactional: true));
     }
 }

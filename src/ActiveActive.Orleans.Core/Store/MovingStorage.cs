@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
@@ -22,6 +24,8 @@ internal sealed class MovingStorage(MovingStorage.Places places, IServiceProvide
 
     /// <summary>The application's provider.</summary>
     public IGrainStorage Own => places.Own;
+
+    private StorageForms Forms => field ??= SiteProviders.FormsOf(places.Own, services);
 
     /// <summary>The application's provider, whether or not one of these stands in front of it.</summary>
     [return: NotNullIfNotNull(nameof(storage))]
@@ -69,7 +73,8 @@ internal sealed class MovingStorage(MovingStorage.Places places, IServiceProvide
         else if (!isKept || own.RecordExists) await places.Own.ClearStateAsync(name, grain, own);
         else own.State = activators.GetActivator<T>().Create();
 
-        var isShared = HasEarlierSilo();
+        // A silo that is only joining is no reason to put into the site's store what the application may encrypt.
+        var isShared = HasEarlierSilo(countsUnknown: isKept || !Forms.IsShapedByApplication<T>());
         if (!isKept && !isShared) return;
         try
         {
@@ -109,14 +114,15 @@ internal sealed class MovingStorage(MovingStorage.Places places, IServiceProvide
         return own.ETag;
     }
 
-    /// <summary>Whether a silo may look for states in the site's store alone. One whose manifest has not arrived may.</summary>
-    private bool HasEarlierSilo()
+    /// <summary>Whether a silo may look for states in the site's store alone.</summary>
+    /// <param name="countsUnknown">The answer for one whose manifest has not arrived.</param>
+    private bool HasEarlierSilo(bool countsUnknown)
     {
         var manifests = _manifests.Value.Current.Silos;
         return _members.Value.CurrentSnapshot.Members.Values.Any(member => member.Status is SiloStatus.Active
-            && (!manifests.TryGetValue(member.SiloAddress, out var manifest)
+            && (!manifests.TryGetValue(member.SiloAddress, out var manifest) ? countsUnknown
                 // A silo sets the property on all its grain types, or on none.
-                || !manifest.Grains.Values.First().Properties.ContainsKey(DefaultStorage.GrainProperty)));
+                : !manifest.Grains.Values.First().Properties.ContainsKey(DefaultStorage.GrainProperty)));
     }
 
     private async Task<IGrainState<T>> ReadAsync<T>(IGrainStorage storage, string name, GrainId grain)

@@ -52,7 +52,7 @@ internal sealed class ProvidedStore(IStoreProvider provider) : IStoreHosting
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, EarlyConnection>();
         foreach (var key in (string[])[DefaultStorage.SiteStore, DefaultStorage.Deleting, .. StorageNames])
             silo.Services.AddKeyedSingleton<IGrainStorage>(key, (services, _) => new SiteGrainStorage(
-                services.GetRequiredService<ISiteStates>(), StateClassHosting.SerializerOf(services, options, replaced: null),
+                services.GetRequiredService<ISiteStates>(), StateClassHosting.SerializerOf(services, options),
                 services.GetRequiredService<IActivatorProvider>(), deletes: key == DefaultStorage.Deleting));
     }
 

@@ -1,4 +1,6 @@
 using System.Reflection;
+using ActiveActive.Arbitration;
+using ActiveActive.Silo.Import;
 using ActiveActive.Store;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -29,11 +31,10 @@ internal static class StateClassHosting
         return silo;
     }
 
-    /// <summary>Ours, which also reads what Orleans' serializers and the replaced one have written.</summary>
-    public static StateSerializer SerializerOf(IServiceProvider services, StoreOptions store, IGrainStorageSerializer? replaced) =>
+    /// <summary>Ours, which also reads what Orleans' serializers have written.</summary>
+    public static StateSerializer SerializerOf(IServiceProvider services, StoreOptions store) =>
         new(store.MaxStateBytes, services.GetRequiredService<StateCodec>())
         {
-            Replaced = replaced,
             Former = new(() => (
                 ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services),
                 ActivatorUtilities.CreateInstance<OrleansGrainStorageSerializer>(services))),
@@ -42,26 +43,40 @@ internal static class StateClassHosting
     /// <summary>A provider's serializer as the application has configured it; null if that is ours.</summary>
     public static IGrainStorageSerializer? AsConfigured(IGrainStorageSerializer serializer) => serializer switch
     {
-        StateSerializer ours => ours.Replaced,
+        StateSerializer => null,
         OwnSerializer both => both.Own,
         _ => serializer,
     };
 
-    /// <summary>The serializer of an application's default Redis provider, in which earlier releases wrote our format.</summary>
-    internal sealed class OwnSerializer(IGrainStorageSerializer own, StateSerializer ours) : IGrainStorageSerializer
+    /// <summary>The serializer of an application's Redis provider, in which earlier releases wrote our format.</summary>
+    internal sealed class OwnSerializer(IGrainStorageSerializer own, StateSerializer ours, IServiceProvider services)
+        : IGrainStorageSerializer
     {
         public IGrainStorageSerializer Own => own;
 
+        private StorageForms Forms => field ??= new(services, own);
+
         public BinaryData Serialize<T>(T? input) => own.Serialize(input);
 
-        public T? Deserialize<T>(BinaryData input) =>
-            (input.ToMemory().Span is [StateSerializer.Format, ..] ? ours : own).Deserialize<T>(input);
+        public T? Deserialize<T>(BinaryData input)
+        {
+            services.GetService<StoredTypes>()?.Allow(typeof(T));
+            var first = input.ToMemory().Span is [var mark, ..] ? (char)mark : default;
+            // An object in the other one of Orleans' two formats.
+            if ((own, first) is (JsonGrainStorageSerializer, ' ') or (OrleansGrainStorageSerializer, '{'))
+                return ours.Deserialize<T>(input);
+            // The application's own format may begin with the same byte as ours.
+            using var json = first == StateSerializer.Format ? CellContent.TryParse(input.ToMemory()) : null;
+            if (json is null) return own.Deserialize<T>(input);
+            var state = ours.Deserialize<T>(input);
+            return ProviderReader.IsReading ? state : Forms.RequireKept(state);
+        }
     }
 }
 
 /// <summary>Fails silo start-up if a grain state would not round-trip through the site's store (G9).</summary>
 internal sealed class StateClassCheck(
-    IOptions<GrainTypeOptions> grains, StateCodec states, DefaultStorage? storage = null, Arbitration.SharedGrains? shared = null)
+    IOptions<GrainTypeOptions> grains, StateCodec states, DefaultStorage? storage = null, SharedGrains? shared = null)
     : IConfigurationValidator
 {
     public void ValidateConfiguration()

@@ -36,14 +36,11 @@ public sealed class StateSerializer : IGrainStorageSerializer
         (_maxBytes, _states) = (maxBytes, states);
     }
 
-    /// <summary>The serializer that the application chose for its provider; null if it chose none.</summary>
-    internal IGrainStorageSerializer? Replaced { get; init; }
-
     /// <summary>Reads pre-migration state in Orleans' JSON and binary formats; if null, such state is rejected.</summary>
     internal Lazy<(IGrainStorageSerializer Json, IGrainStorageSerializer Binary)>? Former { get; init; }
 
     /// <summary>What the provider writes with in plain Orleans.</summary>
-    internal IGrainStorageSerializer Plain => Replaced ?? Former!.Value.Json;
+    internal IGrainStorageSerializer Plain => Former!.Value.Json;
 
     /// <inheritdoc/>
     /// <exception cref="StoredStateException">The state is too large, or would not round-trip.</exception>
@@ -81,8 +78,7 @@ public sealed class StateSerializer : IGrainStorageSerializer
         if (bytes.Length > _maxBytes) throw Refusal($"{bytes.Length} bytes are more than Store:MaxStateBytes ({_maxBytes}).");
         try
         {
-            return Former is not null && bytes is [not Format and var first, ..] && (first > MostForms || Replaced is not null)
-                ? ReadFormer<T>(input, first) : _states.Read<T>(bytes);
+            return Former is not null && bytes is [> MostForms and var first, ..] ? ReadFormer<T>(input, first) : _states.Read<T>(bytes);
         }
         catch (FormatException error)
         {
@@ -95,7 +91,6 @@ public sealed class StateSerializer : IGrainStorageSerializer
         var (json, binary) = Former!.Value;
         try
         {
-            if (Replaced is not (null or OrleansGrainStorageSerializer)) return Replaced.Deserialize<T>(input);
             var isJson = "{[\""u8.Contains(first) || (typeof(T).IsValueType && "-0123456789tfn"u8.Contains(first));
             return (isJson ? json : binary).Deserialize<T>(input);
         }

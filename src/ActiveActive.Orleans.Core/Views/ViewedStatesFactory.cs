@@ -25,7 +25,7 @@ internal sealed class ViewedStatesFactory(IServiceProvider services, GrainTypeRe
         ParameterInfo parameter when parameter.GetCustomAttribute<StrongStateAttribute>() is { } strong =>
             Strong<T>(grain, store, strong.Name, CodecOf(strong)),
         DeclaredState state when providers.SharedOf(view.GrainClass).Contains(state) =>
-            Strong<T>(grain, store, state.Name, state.IsTransactional ? providers.TransactionalForms : providers.FormsOf(state.Provider)),
+            Strong<T>(grain, store, state.Name, providers.FormsOf(state.Provider, state.IsTransactional)),
         _ => null,
     };
 

@@ -8,7 +8,8 @@ public sealed partial class OrleansInternalsTests
     /// <summary>These look into the application's classes, our own, or other libraries'. A new one must not look into Orleans.</summary>
     private static readonly string[] OtherReflection =
     [
-        "AddsUpMarks", "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
+        "AddsUpMarks", "ApplicationConverters",
+        "ArgumentValues", "DatabaseKeys", "EventReader", "InvariantConsole", "JournalSnapshots", "MembershipUse",
         "ObjectGraphs", "OrleansAttributes", "RebuiltConverters", "ReceivedReferences", "ReusedStreams", "SdkState", "SharedImports",
         "StateCollections", "StateContract", "StateObject", "StreamSubscribers", "StrongExport", "TableTrial", "VisibleLogs",
         "WebKeysHosting", "WebStateReport",

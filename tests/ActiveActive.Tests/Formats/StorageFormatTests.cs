@@ -14,7 +14,7 @@ namespace ActiveActive.Tests.Formats;
 /// <summary>What strong state stores in a provider's place, and what the sites say to import it.</summary>
 public sealed class StorageFormatTests
 {
-    private static readonly ServiceProvider Services = CreateServices();
+    internal static readonly ServiceProvider Services = CreateServices();
 
     /// <summary>Reads every form.</summary>
     internal static StorageForms Forms { get; } = new(Services, new Backwards());

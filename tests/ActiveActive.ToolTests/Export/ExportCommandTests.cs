@@ -28,7 +28,6 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         await application.RequireRoundTripAsync();
     }
 
-    /// <summary>In a site, such a provider writes a format that plain Orleans cannot read.</summary>
     [Fact]
     public async Task Export_FromPostgreSqlToOrleansRedisProvider_GivesPlainOrleansEverything()
     {
@@ -43,11 +42,14 @@ public sealed class ExportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     }
 
     [Fact]
-    public async Task Export_SiteLocalStateInARedisProvider_NamesIt()
+    public async Task Export_SiteLocalStateInARedisProvider_NamesOnlyRowsInOurEarlierFormat()
     {
         await using var application = OnRedis(database: 2);
         await application.MoveInAsync();
-        await application.Sites.A.Grains.Script<LocalSum>("k").DoAsync(g => g.WriteAsync());
+        foreach (var key in (string[])["k", "plain"]) await application.Sites.A.Grains.Script<LocalSum>(key).DoAsync(g => g.WriteAsync());
+        await using var server = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString());
+        var row = server.GetServers()[0].Keys(2, "*/test.LocalSum/k/sum").Single();
+        await server.GetDatabase(2).HashSetAsync(row, "data", "\u0001\0\u0001{}");
 
         var (code, text) = await application.ExportAsync();
 

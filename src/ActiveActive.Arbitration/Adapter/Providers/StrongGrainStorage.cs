@@ -34,7 +34,8 @@ internal sealed class StrongGrainStorage(string provider, StorageForms forms, IS
         {
             var record = await ReadAsync<T>(own, stateName, grainId);
             var eTag = record.ETag;
-            Set(grainState, (eTag is null ? New<T>() : forms.Read<T>(record.Bytes, stateName, grainId)) ?? New<T>(), eTag);
+            var state = eTag is null ? New<T>() : forms.Read<T>(record.Bytes, stateName, grainId, isWrittenBack: true);
+            Set(grainState, state ?? New<T>(), eTag);
         }
         catch (ActiveActiveException refusal) when (own is { HasStarted: false })
         {

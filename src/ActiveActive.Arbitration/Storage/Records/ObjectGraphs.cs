@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Reflection;
 
-namespace ActiveActive.Silo.Journals;
+namespace ActiveActive.Arbitration;
 
 /// <summary>Compares two object graphs field by field, without asking a serializer or the application's <c>Equals</c>.</summary>
 internal static class ObjectGraphs
