@@ -1,4 +1,5 @@
 using ActiveActive.Arbitration;
+using Orleans.Core.Internal;
 using Orleans.Streams;
 
 namespace ActiveActive.Silo.Streams;
@@ -22,6 +23,7 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
     private long _reportedAt;
     private int _failures;
     private bool _hasRewound;
+    private bool _hasRenewedTwin;
 
     /// <summary>Whether it has had no event since its site was down. Until then, a new activation would not hear of an error.</summary>
     private bool _wasDown;
@@ -216,6 +218,9 @@ internal sealed class Delivery(DeliveryContext stream, Subscriber subscriber, lo
         }
         catch (SiteUnavailableException) when (_consumers.Second is { } twin)
         {
+            // An activation from before the subscription has no handle, and Orleans would drop its events. The next one resumes it.
+            if (!_hasRenewedTwin) await twin.AsReference<IGrainManagementExtension>().DeactivateOnIdle();
+            _hasRenewedTwin = true;
             return await call(twin);
         }
     }

@@ -1,5 +1,6 @@
 using ActiveActive.Arbitration;
 using ActiveActive.Operations;
+using ActiveActive.Replication;
 using ActiveActive.Silo.Streams;
 using ActiveActive.Tests.Habits;
 using ActiveActive.Tests.LocalBroker;
@@ -33,6 +34,23 @@ public sealed class StreamFaultTests
         await _topic.ExpectAsync("1 2 3 chosen", "one");
         await sites.A.StartAsync(TestContext.Current.CancellationToken);
         await _topic.ExpectAsync("1 2 3", "local a");
+    }
+
+    [Fact]
+    public async Task Subscription_OfAReplicatedGrainWhoseSiteStops_GoesOnInAnActivationFromBefore()
+    {
+        await using var sites = await StartAsync(silence: "5s");
+        await sites.B.Grains.Script<MergingResumer>(_topic.Key).DoAsync(_ => Task.CompletedTask);
+        await sites.A.Grains.Script<MergingResumer>(_topic.Key).DoAsync(g => g.SubscribeAsync());
+        var stream = _topic.In(sites.B.Services, Topic.Chosen);
+        await stream.OnNextAsync("1");
+        await _topic.ExpectAsync("1", MergingResumer.Who);
+
+        await sites.A.StopAsync(TestContext.Current.CancellationToken);
+        await stream.OnNextAsync("2");
+        await stream.OnNextAsync("3");
+
+        await _topic.ExpectAsync("1 2 3", MergingResumer.Who);
     }
 
     [Fact]
@@ -223,6 +241,26 @@ public sealed class StreamFaultTests
         {
         }
     }
+}
+
+/// <summary>Resumes its handles only when it is activated.</summary>
+[GrainType("test.MergingResumer")]
+public sealed class MergingResumer([ReplicatedState("sheet")] IReplicatedState<SheetOfSets> sheet) : Scripted
+{
+    public const string Who = "merging resumer";
+
+    internal IReplicatedState<SheetOfSets> Sheet => sheet;
+
+    private IAsyncStream<string> Chosen => Topic.Of(this).In(Services, Topic.Chosen);
+
+    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        foreach (var handle in await Chosen.GetAllSubscriptionHandles()) await handle.ResumeAsync(TakeAsync);
+    }
+
+    internal Task SubscribeAsync() => Chosen.SubscribeAsync(TakeAsync);
+
+    private Task TakeAsync(string item, StreamSequenceToken? token) => Topic.Of(this).HearAsync(Who, item, token);
 }
 
 /// <summary>Takes two events in each activation, and resumes with the token of the last.</summary>
