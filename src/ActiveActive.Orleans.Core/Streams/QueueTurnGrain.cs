@@ -9,9 +9,13 @@ namespace ActiveActive.Silo.Streams;
 internal interface IQueueTurnGrain : IGrainWithStringKey
 {
     /// <param name="reader">Unique to one intake.</param>
-    /// <param name="wasEmpty">Whether it has ever found the queue empty.</param>
+    /// <param name="wasEmpty">Whether it has found the queue empty for <see cref="QueueTurn.EmptyFor"/>.</param>
     [Alias("Ask")]
     Task<TurnAnswer> AskAsync(string reader, bool wasEmpty);
+
+    /// <inheritdoc cref="QueueTurn.Exchange"/>
+    [Alias("Exchange")]
+    Task<ReceiverTrail[]?> ExchangeAsync(string reader, ReceiverTrail trail);
 
     [Alias("Leave")]
     Task LeaveAsync(string reader);
@@ -59,6 +63,9 @@ internal sealed class QueueTurnGrain : Grain, IQueueTurnGrain
         await StoreAsync(_stored.IsDrained || wasEmpty);
         return answer;
     }
+
+    /// <inheritdoc/>
+    public Task<ReceiverTrail[]?> ExchangeAsync(string reader, ReceiverTrail trail) => Task.FromResult(_turn.Exchange(reader, trail, Now));
 
     /// <inheritdoc/>
     public Task LeaveAsync(string reader)

@@ -32,6 +32,11 @@ internal sealed partial class StreamReports(
         LogStuck(logger, stream, what, error.Message);
     }
 
+    public void OnNotAcknowledged(string provider, QueueId queue, Exception error) =>
+        LogNotAcknowledged(logger, queue, provider, error.Message);
+
+    public void OnStandingBy(string provider, QueueId queue) => LogStandingBy(logger, queue, provider);
+
     public void OnAccepted(QualifiedStreamId stream, int count) => metrics.StreamEvents(stream.ProviderName, "accepted", count);
 
     public void OnDelivered(QualifiedStreamId stream, Guid id, IAddressable consumer, IBatchContainer batch)
@@ -62,4 +67,10 @@ internal sealed partial class StreamReports(
 
     [LoggerMessage(2, LogLevel.Warning, "Events of stream {Stream} are waiting ({What}): {Reason}")]
     private static partial void LogStuck(ILogger logger, QualifiedStreamId stream, string what, string reason);
+
+    [LoggerMessage(3, LogLevel.Warning, "Queue {Queue} of {Provider} refused an acknowledgement, so events may come again: {Reason}")]
+    private static partial void LogNotAcknowledged(ILogger logger, QueueId queue, string provider, string reason);
+
+    [LoggerMessage(4, LogLevel.Information, "Another silo gets the same events from queue {Queue} of {Provider}, so this one stands by")]
+    private static partial void LogStandingBy(ILogger logger, QueueId queue, string provider);
 }

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Orleans.Streams;
 
 namespace ActiveActive.Silo.Streams;
@@ -34,6 +35,23 @@ internal sealed class UnsentEvents(SharedProvider provider, QueueId queue, IServ
         {
             _reports.OnSkipped(stream, 1, $"{read.SequenceToken} of queue {queue} cannot be read: {error.Message}");
             return false;
+        }
+        finally
+        {
+            HiddenContext.Clear();
+        }
+    }
+
+    /// <summary>A hash of a batch's events; null if they cannot be read.</summary>
+    public ulong? DigestOf(IBatchContainer batch)
+    {
+        try
+        {
+            return XxHash3.HashToUInt64(provider.Encode(batch));
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            return null;
         }
         finally
         {

@@ -17,7 +17,7 @@ public sealed class BrokerStreamTests
     public async Task Events_AreInTheOneBrokerOfBothSites_ArriveOnceAndBeforeNewOnes_WhichBypassIt()
     {
         var (opened, topic) = (new TaskCompletionSource(), new Topic());
-        var broker = new LogBroker { Opened = opened.Task };
+        var broker = new LogBroker { Opened = opened.Task, EmptyAnswers = 1 };
         broker.Put(topic, Old);
         await using var sites = await StartAsync(_ => broker);
 
@@ -41,6 +41,60 @@ public sealed class BrokerStreamTests
 
         await Until.TrueAsync("both events", () => topic.HeardBy("one").Length >= 2);
         Assert.Equal(["a", "b"], topic.HeardBy("one").Order(StringComparer.Ordinal));
+        Assert.Equal([(1, 0), (1, 0)], new[] { ofA.Receivers, ofB.Receivers });
+    }
+
+    [Theory, InlineData("acknowledged"), InlineData("beginning"), InlineData("end")]
+    public async Task Receivers_OfOneLog_WhereverTheyBegin_GiveEachEventOnce_AndOneStays(string start)
+    {
+        var topic = new Topic();
+        var broker = new LogBroker { Start = start switch { "beginning" => _ => 0, "end" => length => length, _ => null } };
+        await using var sites = await StartAsync(_ => broker);
+        await Until.TrueAsync("the first receiver", () => broker.Receivers.Made > 0);
+        broker.Put(topic, "1", "2");
+        await topic.ExpectAsync("1 2", "one");
+
+        await Until.TrueAsync("the other site's receiver", () => broker.Receivers.Made == 2 || Hurry(sites));
+        broker.Put(topic, "3");
+        await Until.TrueAsync("one site to stand by", () => broker.Receivers.Closed == 1 || Hurry(sites));
+        broker.Put(topic, "4");
+
+        await topic.ExpectAsync("1 2 3 4", "one");
+        Assert.Equal((2, 1), broker.Receivers);
+    }
+
+    [Fact]
+    public async Task Site_ThatReadsTheLog_Stops_TheOneThatStoodByGoesOn()
+    {
+        var (broker, topic) = (new LogBroker(), new Topic());
+        await using var sites = await ScriptedSites.StartSharedAsync(
+            silo => Add(silo, _ => broker), ("Sharing:Strong:0", "stream:news"), ("Strong:PeerSilence", "5s"));
+        await Until.TrueAsync("both receivers", () => broker.Receivers.Made == 2 || Hurry(sites));
+        broker.Put(topic, "1");
+        await Until.TrueAsync("one site to stand by", () => broker.Receivers.Closed == 1 || Hurry(sites));
+
+        // Either site may be the one that reads.
+        foreach (var (site, next) in new[] { (sites.A, "2"), (sites.B, "3") })
+        {
+            await sites.OwnerAsync();
+            await site.StopAsync(TestContext.Current.CancellationToken);
+            broker.Put(topic, next);
+            await topic.UpToAsync(next, "one");
+            await site.StartAsync(TestContext.Current.CancellationToken);
+        }
+
+        await topic.ExpectAsync("1 2 3", "one");
+    }
+
+    [Fact]
+    public async Task Broker_RefusesAcknowledgements_IsReadOn()
+    {
+        var (broker, topic) = (new LogBroker { RefusesAcknowledgements = true }, new Topic());
+        broker.Put(topic, Old);
+
+        await using var sites = await StartAsync(_ => broker);
+
+        await topic.ExpectAsync(string.Join(' ', Old), "one");
     }
 
     [Fact]
@@ -86,6 +140,14 @@ public sealed class BrokerStreamTests
         var refusal = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync(_ => new(StreamProviderDirection.WriteOnly)));
 
         Assert.Contains("Its events would reach nobody", $"{refusal}", StringComparison.Ordinal);
+    }
+
+    /// <summary>Makes turns pass sooner.</summary>
+    /// <returns>False, as a condition that has yet to hold.</returns>
+    private static bool Hurry(ScriptedSites sites)
+    {
+        sites.Sites.Advance(TimeSpan.FromMilliseconds(100));
+        return false;
     }
 
     private static void Add(ISiloBuilder silo, Func<string, LogBroker> brokerOf) => silo.AddMemoryGrainStorage("PubSubStore")

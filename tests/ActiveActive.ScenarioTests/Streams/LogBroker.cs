@@ -13,6 +13,8 @@ internal sealed class LogBroker(StreamProviderDirection direction = StreamProvid
 {
     private readonly List<JsonBatch> _log = [];
     private int _acknowledged;
+    private int _made;
+    private int _closed;
 
     public string Name => "news";
 
@@ -22,6 +24,17 @@ internal sealed class LogBroker(StreamProviderDirection direction = StreamProvid
 
     /// <summary>While it is not completed, no receiver gets anything.</summary>
     public Task Opened { get; set; } = Task.CompletedTask;
+
+    /// <summary>Where a new receiver begins, given the length of the log; by default after the last acknowledged event.</summary>
+    public Func<int, int>? Start { get; init; }
+
+    /// <summary>How many empty answers a new receiver gives first.</summary>
+    public int EmptyAnswers { get; init; }
+
+    public bool RefusesAcknowledgements { get; init; }
+
+    /// <summary>How many receivers were made, and how many of them shut down.</summary>
+    public (int Made, int Closed) Receivers => (_made, _closed);
 
     public (int Written, int Acknowledged) Counts
     {
@@ -62,14 +75,16 @@ internal sealed class LogBroker(StreamProviderDirection direction = StreamProvid
 
     private sealed class Receiver(LogBroker broker) : IQueueAdapterReceiver
     {
-        private int _next = broker.Counts.Acknowledged;
+        private int _next = broker.Start?.Invoke(broker.Counts.Written) ?? broker.Counts.Acknowledged;
+        private int _answers;
 
-        public Task Initialize(TimeSpan timeout) => Task.CompletedTask;
+        public Task Initialize(TimeSpan timeout) => Task.FromResult(Interlocked.Increment(ref broker._made));
 
         /// <remarks>Few at a time, so that a second reader would get between them.</remarks>
         public async Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount)
         {
             await broker.Opened;
+            if (_answers++ < broker.EmptyAnswers) return [];
             lock (broker._log)
             {
                 IBatchContainer[] read = [.. broker._log.Skip(_next).Take(3)];
@@ -80,11 +95,12 @@ internal sealed class LogBroker(StreamProviderDirection direction = StreamProvid
 
         public Task MessagesDeliveredAsync(IList<IBatchContainer> messages)
         {
+            if (broker.RefusesAcknowledgements) throw new IOException("the receipt has expired.");
             lock (broker._log) broker._acknowledged = (int)messages[^1].SequenceToken.SequenceNumber + 1;
             return Task.CompletedTask;
         }
 
-        public Task Shutdown(TimeSpan timeout) => Task.CompletedTask;
+        public Task Shutdown(TimeSpan timeout) => Task.FromResult(Interlocked.Increment(ref broker._closed));
     }
 }
 

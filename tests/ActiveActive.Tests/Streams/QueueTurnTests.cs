@@ -32,6 +32,29 @@ public sealed class QueueTurnTests
     }
 
     [Fact]
+    public void Trail_OfAReaderThatFallsSilent_CountsAsClosedAfterTheLease()
+    {
+        var (turn, trail) = (new QueueTurn("a", TimeSpan.Zero), new ReceiverTrail(Guid.NewGuid(), [], IsOpen: true));
+        turn.Exchange("a", trail, TimeSpan.Zero);
+
+        Assert.True(Assert.Single(turn.Exchange("b", trail, QueueTurn.Lease - TimeSpan.FromTicks(1))!).IsOpen);
+        Assert.False(Assert.Single(turn.Exchange("b", trail, QueueTurn.Lease)!).IsOpen);
+    }
+
+    [Fact]
+    public void Reader_FollowsOneThatLeavesNoTrail_IsToldOnceAsItsTurnBegins()
+    {
+        var (turn, trail) = (new QueueTurn("earlier", TimeSpan.Zero), new ReceiverTrail(Guid.NewGuid(), [], IsOpen: true));
+        turn.Ask("b", TimeSpan.Zero);
+        turn.Exchange("b", trail, TimeSpan.Zero);
+
+        turn.Leave("earlier", TimeSpan.Zero);
+
+        Assert.Null(turn.Exchange("b", trail, TimeSpan.Zero));
+        Assert.NotNull(turn.Exchange("b", trail, TimeSpan.Zero));
+    }
+
+    [Fact]
     public void Holder_IsSilentSinceTheRecordWasRead_LosesItsTurnOnlyAfterTheLease()
     {
         var turn = new QueueTurn("a", TimeSpan.Zero);

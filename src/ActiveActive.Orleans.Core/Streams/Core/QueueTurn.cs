@@ -17,7 +17,18 @@ internal sealed class QueueTurn(string holder, TimeSpan start)
     /// <summary>How long a reader keeps its turn while another waits.</summary>
     public static readonly TimeSpan Length = TimeSpan.FromSeconds(15);
 
+    /// <summary>How long a queue must have answered empty to count as drained. Some providers do so while they connect.</summary>
+    public static readonly TimeSpan EmptyFor = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long the trail of a reader that is gone can still spare the next one a repetition.</summary>
+    private static readonly TimeSpan TrailLife = TimeSpan.FromMinutes(10);
+
     private readonly OrderedDictionary<string, TimeSpan> _waiting = [];
+    private readonly Dictionary<string, (ReceiverTrail Trail, TimeSpan HeardAt)> _trails = [];
+
+    /// <summary>The readers since whose last turn one has read that leaves no trail.</summary>
+    private readonly HashSet<string> _overtaken = [];
+
     private TimeSpan _began = start;
     private TimeSpan _heard = start;
 
@@ -33,9 +44,26 @@ internal sealed class QueueTurn(string holder, TimeSpan start)
         return _waiting.Count > 0 && now - _began >= Length ? TurnAnswer.Leave : TurnAnswer.Read;
     }
 
-    /// <summary>A reader has closed its receiver.</summary>
+    /// <summary>Notes a reader's trail.</summary>
+    /// <returns>Those of the others; null for a holder whom a reader without a trail has overtaken.</returns>
+    public ReceiverTrail[]? Exchange(string reader, ReceiverTrail trail, TimeSpan now)
+    {
+        _trails[reader] = (trail, now);
+        foreach (var (gone, _) in _trails.Where(one => now - one.Value.HeardAt > TrailLife).ToArray()) _trails.Remove(gone);
+        _overtaken.IntersectWith(_trails.Keys);
+        if (reader == Holder && _overtaken.Remove(reader)) return null;
+        return
+        [
+            .. from other in _trails
+               where other.Key != reader
+               select now - other.Value.HeardAt < Lease ? other.Value.Trail : other.Value.Trail with { IsOpen = false },
+        ];
+    }
+
+    /// <summary>A reader has ended its turn.</summary>
     public void Leave(string reader, TimeSpan now)
     {
+        if (!_trails.ContainsKey(reader)) _overtaken.UnionWith(_trails.Keys);
         if (reader == Holder) PassOn(now);
     }
 
@@ -63,6 +91,6 @@ internal enum TurnAnswer
 
     Read,
 
-    /// <summary>Finish what was read, close the receiver, and say so.</summary>
+    /// <summary>Finish what was read, and say so.</summary>
     Leave,
 }
