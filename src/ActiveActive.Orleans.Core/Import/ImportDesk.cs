@@ -67,7 +67,7 @@ internal sealed class ImportDesk(
     {
         if (keys.Count > Most) throw new InvalidRequestException("keys", $"got {keys.Count} keys: send at most {Most} at once.");
         var (type, readable, began) = (types.GetGrainType(Find(name)), new GrainKeys(Find(name)), time.GetTimestamp());
-        var (taken, empty, failed) = (0, 0, new ConcurrentBag<FailedImport>());
+        var (taken, empty, failed) = (0, new ConcurrentBag<string>(), new ConcurrentBag<FailedImport>());
         ImportSource[] states = [.. sources.Of(Find(name))];
         RequestContext.Set(ImportedStates.Mark, true);
         await Parallel.ForEachAsync(
@@ -77,14 +77,14 @@ internal sealed class ImportDesk(
             {
                 if (!readable.TryRead(key, out var id)) failed.Add(new(key, $"no grain of type {type} has such a key."));
                 else if (await ImportAsync(GrainId.Create(type, id), states, began, cancellationToken)) Interlocked.Increment(ref taken);
-                else Interlocked.Increment(ref empty);
+                else empty.Add(key);
             }
             catch (Exception error) when (error is not OutOfMemoryException)
             {
                 failed.Add(new(key, error.Message));
             }
         });
-        return new(taken, empty, [.. failed]);
+        return new(taken, empty.Count, [.. failed], [.. empty]);
     }
 
     private async Task<bool> ImportAsync(GrainId grain, ImportSource[] states, long began, CancellationToken cancellationToken)
@@ -164,7 +164,8 @@ internal sealed record ImportableState(string? Grain, string Class, string State
 /// <param name="Taken">Grains that have a state now.</param>
 /// <param name="Empty">Grains with no state, current or former.</param>
 /// <param name="Failed">The others.</param>
-internal sealed record ImportResult(int Taken, int Empty, IReadOnlyList<FailedImport> Failed);
+/// <param name="EmptyKeys">The keys of those with no state.</param>
+internal sealed record ImportResult(int Taken, int Empty, IReadOnlyList<FailedImport> Failed, IReadOnlyList<string> EmptyKeys);
 
 /// <summary>A grain whose import failed.</summary>
 /// <param name="Key">Its key.</param>

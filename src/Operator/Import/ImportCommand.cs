@@ -75,10 +75,13 @@ internal sealed class ImportCommand(CommonOptions common)
                 screen.Line(string.Create(
                     CultureInfo.InvariantCulture, $"  {import.Done:N0} of {keys.Count:N0}, {import.Failed.Count:N0} failed"));
             await work.ConfigureAwait(false);
-            if (parsed.GetValue(_rest) is { } rest)
-                await File.WriteAllLinesAsync(rest, import.Failed.Select(failed => failed.Key).Concat(unsure), stop).ConfigureAwait(false);
+            // A key that is misspelt in the file has no state, and the row that was meant stays behind.
+            var lacksRows = parsed.GetValue(_keys) is not null && import.Empty > 0;
+            var left = import.Failed.Select(failed => failed.Key).Concat(unsure).Concat(lacksRows ? import.EmptyKeys : []);
+            if (parsed.GetValue(_rest) is { } rest) await File.WriteAllLinesAsync(rest, left, stop).ConfigureAwait(false);
             Report(screen, grain, import, unsure, TimeProvider.System.GetElapsedTime(began));
-            if (!import.Failed.IsEmpty || unsure.Count > 0) return ClientProgram.Failed;
+            if (lacksRows) ReportEmpty(screen, import);
+            if (!import.Failed.IsEmpty || unsure.Count > 0 || lacksRows) return ClientProgram.Failed;
             if (isAll) await CompleteAsync(sites, can, grain, stop).ConfigureAwait(false);
             screen.Line(isAll ? $"The import of {grain} is complete." : "If no other grain of this type has old data, add --complete.");
             return ClientProgram.Ok;
@@ -155,12 +158,23 @@ internal sealed class ImportCommand(CommonOptions common)
     {
         try
         {
-            return [.. File.ReadLines(file).Select(line => line.Trim()).Where(line => line.Length > 0).Distinct(StringComparer.Ordinal)];
+            var lines = File.ReadAllLines(file);
+            // What cannot be decoded is read as U+FFFD, and UTF-16 without its mark has zeros.
+            if (Array.FindIndex(lines, line => line.AsSpan().ContainsAny('\uFFFD', '\0')) is >= 0 and var at)
+                throw new UsageException($"line {at + 1} of '{file}' is not valid text: save the file as UTF-8.");
+            return [.. lines.Where(line => line.Length > 0).Distinct(StringComparer.Ordinal)];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new UsageException($"'{file}' cannot be read ({error.Message}): specify a file with one key per line.");
         }
+    }
+
+    private static void ReportEmpty(Screen screen, GrainImport import)
+    {
+        screen.Line("Not complete: no state was found for some listed keys. A line is taken exactly, with its blanks and quotes. Correct "
+            + "these, or remove those that have no data; --rest FILE writes all.");
+        foreach (var key in import.EmptyKeys.Take(Told)) screen.Line($"  '{key}'");
     }
 
     private static void Report(
@@ -199,6 +213,9 @@ internal sealed class GrainImport(IReadOnlyList<AdminClient> sites, string grain
     /// <summary>Grains that had none.</summary>
     public int Empty => _empty;
 
+    /// <summary>Their keys, except those that a silo of 0.3.0 was asked for.</summary>
+    public ConcurrentQueue<string> EmptyKeys { get; } = [];
+
     /// <summary>Keys with the reason.</summary>
     public ConcurrentQueue<FailedGrain> Failed { get; } = [];
 
@@ -220,6 +237,8 @@ internal sealed class GrainImport(IReadOnlyList<AdminClient> sites, string grain
                 HttpMethod.Post, $"import/{Uri.EscapeDataString(grain)}", JsonSerializer.Serialize(keys), stop).ConfigureAwait(false);
             Interlocked.Add(ref _taken, result.GetProperty("taken").GetInt32());
             Interlocked.Add(ref _empty, result.GetProperty("empty").GetInt32());
+            if (result.TryGetProperty("emptyKeys", out var empty))
+                foreach (var key in empty.EnumerateArray()) EmptyKeys.Enqueue(key.GetString()!);
             foreach (var failed in result.GetProperty("failed").EnumerateArray())
                 Failed.Enqueue(new(failed.GetProperty("key").GetString()!, failed.GetProperty("reason").GetString()!));
         }

@@ -20,6 +20,7 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
     private static readonly Guid Badge = Guid.Parse("f81d4fae-7dec-11d0-a765-00a0c91e6bf6");
 
     private static int _storages;
+    private static int _redisDatabases;
 
     private readonly string _folder = TestFolder.Create();
 
@@ -90,13 +91,34 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         });
         await using var app = await StartAsync(storage);
         var (keys, rest) = (Path.Combine(_folder, "keys"), Path.Combine(_folder, "rest"));
-        await File.WriteAllLinesAsync(keys, ["good", "", " bad ", "nobody", "good"], Cancelled);
+        await File.WriteAllLinesAsync(keys, ["good", "", "bad", "nobody", "good"], Cancelled);
 
         var (code, output, _) = await RunAsync(app, "moved", "--keys", keys, "--rest", rest);
 
         Assert.Equal((1, "1 have their state here, 1 had none, 1 failed"), (code, Result((code, output, ""))));
         Assert.Matches("bad: the state 'Cart' of moved/bad cannot be read from the storage 'former': ", output);
-        Assert.Equal(["bad"], await File.ReadAllLinesAsync(rest, Cancelled));
+        Assert.Equal(["bad", "nobody"], await File.ReadAllLinesAsync(rest, Cancelled));
+    }
+
+    [Theory]
+    [InlineData("utf-8", "Müller \r\n", 0, "The import of moved is complete.")]
+    [InlineData("utf-8", "\"Müller \"\n", 1, "'\"Müller \"'")]
+    [InlineData("utf-8", "Müller\n", 1, "no state was found for some listed keys")]
+    [InlineData("latin1", "Müller \n", 2, "is not valid text")]
+    [InlineData("utf-16", "Miller\n", 2, "is not valid text")]
+    public async Task Keys_AsTheyWereSaved_AreCompleteOnlyIfEachHasARow(string encoding, string text, int code, string said)
+    {
+        var storage = await StorageAsync("redis");
+        await FillAsync(
+            storage, (former, grains) => WriteAsync(former, "Cart", grains.GetGrain<IMovedGrain>("Müller "), new Basket { Visits = 3 }));
+        await using var app = await StartAsync(storage);
+        var keys = Path.Combine(_folder, "keys");
+        await File.WriteAllBytesAsync(keys, System.Text.Encoding.GetEncoding(encoding).GetBytes(text), Cancelled);
+
+        var run = await RunAsync(app, "moved", "--keys", keys, "--complete");
+
+        Assert.Equal(code, run.Code);
+        Assert.Contains(said, run.Output + run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -151,7 +173,7 @@ public sealed class ImportCommandTests(PrivateRedis redis, PrivatePostgreSql pos
         switch (kind)
         {
             case "redis":
-                var server = $"{redis.ConnectionString()},defaultDatabase={name[4..]}";
+                var server = $"{redis.ConnectionString()},defaultDatabase={Interlocked.Increment(ref _redisDatabases)}";
                 return silo => silo.AddRedisGrainStorage(
                     "former", options => options.ConfigurationOptions = ConfigurationOptions.Parse(server));
             case "postgres":
