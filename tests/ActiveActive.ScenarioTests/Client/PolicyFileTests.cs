@@ -21,7 +21,11 @@ public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
     [InlineData("""{"name":"x","site":"b","match":{"headers":{"A":1}}}""", "rules[1].match.headers: headers must be an object")]
     [InlineData("""{"name":"x","site":"b","match":[]}""", "rules[1].match: match must be an object")]
     [InlineData("""7""", "rules[1]: a rule must be an object")]
-    public async Task Rule_ThatCannotBeRead_IsRefusedWithLineAndField(string rule, string expected)
+    [InlineData("""{"name":"x","match":{"tenant":"FIRST","grain":"shop.cart"},"site":"b"}""",
+        "rules[1]: rule 'x' never matches: rule 'first'")]
+    [InlineData("""{"name":"x","match":{"grain":"shop.crat"},"site":"b"}""",
+        "rules[1].match.grain: rule 'x' never matches: no silo has a grain type 'shop.crat'. Did you mean shop.cart?")]
+    public async Task Rule_ThatCannotBeReadOrNeverMatches_IsRefusedWithLineAndField(string rule, string expected)
     {
         var file = Write(rule);
 
@@ -32,10 +36,6 @@ public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
     }
 
     [Theory]
-    [InlineData("""{"name":"x","match":{"tenant":"FIRST","grain":"shop.cart"},"site":"b"}""",
-        "rules[1]: rule 'x' never matches: rule 'first'")]
-    [InlineData("""{"name":"x","match":{"grain":"shop.crat"},"site":"b"}""",
-        "rules[1].match.grain: rule 'x' never matches: no silo has a grain type 'shop.crat'. Did you mean shop.cart?")]
     [InlineData("""{"name":"x","match":{"percentTo":null},"site":"b"}""", "rules[1].match.percentTo: rule 'x': percentTo is null")]
     public async Task Rule_ThatCannotBeMeant_IsTakenWithAWarning(string rule, string expected)
     {
@@ -52,11 +52,11 @@ public sealed class PolicyFileTests(ShopGateway shop) : ClientTests
         await using var gateway = await RunningGateway.StartAsync(shop.Sites);
         await gateway.WaitForSitesAsync();
 
-        var warned = await OkAsync(["traffic", "apply", Write("""{"name":"x","match":{"tenant":"first"},"site":"b"}"""), .. At(gateway)]);
+        var warned = await OkAsync(["traffic", "apply", Write("""{"name":"x","match":{"tenant":null},"site":"b"}"""), .. At(gateway)]);
         Assert.Equal(2, gateway.Traffic.Policy.Rules.Length);
         var sound = await OkAsync(["traffic", "apply", Write("""{"name":"x","match":{"grain":"shop.cart"},"site":"b"}"""), .. At(gateway)]);
 
-        Assert.Contains("never matches", warned, StringComparison.Ordinal);
+        Assert.Contains("tenant is null", warned, StringComparison.Ordinal);
         Assert.Equal("it is in force", sound.Trim());
     }
 

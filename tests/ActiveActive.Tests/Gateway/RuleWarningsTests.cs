@@ -36,8 +36,28 @@ public sealed class RuleWarningsTests
         """{"name":"x","match":{"percentTo":9},"site":"a"},{"name":"y","match":{"percentFrom":9},"site":"b"},{"name":"z","site":"b"}""",
         "rules[2]")]
     [InlineData("""{"name":"x","match":{"route":"/shop/cart*"},"site":"b"}""", "rules[0].match.route")]
+    [InlineData("""{"name":"x","match":{"route":"/shop/*/grün tee/a%2Fb/100%"},"site":"b"}""", null)]
     [InlineData("""{"name":"x","match":{"grain":"while.no.silo.is.known"},"site":"b"}""", null)]
     public void Rules_AsAWhole_AreWarnedOf(string rules, string? field) => Assert.Equal(field, Warnings(rules).SingleOrDefault());
+
+    [Theory]
+    [InlineData("""{"route":"/shop/products/{sku}"}""", "route")]
+    [InlineData("""{"route":"/shop/products/:sku"}""", "route")]
+    [InlineData("""{"route":"/shop/products/**"}""", "route")]
+    [InlineData("""{"route":"/shop/products/gr%C3%BCn"}""", "route")]
+    [InlineData("""{"route":"/shop/../products"}""", "route")]
+    [InlineData("""{"route":"/shop/products "}""", "route")]
+    [InlineData("""{"tenant":"acme "}""", "tenant")]
+    [InlineData("""{"headers":{"Plan":" gold"}}""", "headers")]
+    public void Rule_SpeltSoThatItNeverMatches_IsRefusedUnlessItIsInForce(string match, string condition)
+    {
+        var rules = Read($$"""{"name":"x","match":{{match}},"forbid":"writes"}""").Rules!.Value;
+
+        var refused = Assert.Throws<InvalidRequestException>(() => RuleWarnings.RequireMatching(rules, [], new HashSet<string>()));
+
+        Assert.Equal($"rules[0].match.{condition}", refused.Field);
+        RuleWarnings.RequireMatching(rules, inForce: rules, new HashSet<string>());
+    }
 
     /// <summary>Its number is what finds its line.</summary>
     [Fact]

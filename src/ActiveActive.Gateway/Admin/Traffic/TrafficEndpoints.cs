@@ -31,7 +31,7 @@ internal static class TrafficEndpoints
     {
         var change = await JsonBody.ReadAsync(context.Request, PolicyChange.Read, PolicyDocument.MaxBytes);
         await policies.ChangeAsync(
-            AuditTrail.ActorOf(context), "traffic.put", "", policy => change.Apply(policy, sites.All), context.RequestAborted);
+            AuditTrail.ActorOf(context), "traffic.put", "", policy => Apply(change, policy, sites, clusters), context.RequestAborted);
         return Warned(JsonSerializer.SerializeToNode(reader.Read(), TrafficJson.Default.TrafficDocument)!, change, clusters);
     }
 
@@ -40,10 +40,17 @@ internal static class TrafficEndpoints
         HttpContext context, PolicyKeeper policies, KnownSites sites, IMultiClusterClient clusters)
     {
         var change = await JsonBody.ReadAsync(context.Request, PolicyChange.Read, PolicyDocument.MaxBytes);
-        var wanted = change.Apply(policies.Policy, sites.All);
+        var wanted = Apply(change, policies.Policy, sites, clusters);
         wanted.Require(sites.All);
         PolicyDocument.RequireFits(wanted);
         return Warned(JsonSerializer.SerializeToNode(PolicyDocument.From(wanted), TrafficJson.Default.PolicyDocument)!, change, clusters);
+    }
+
+    private static TrafficPolicy Apply(PolicyChange change, TrafficPolicy policy, KnownSites sites, IMultiClusterClient clusters)
+    {
+        var wanted = change.Apply(policy, sites.All);
+        if (change.Rules is { } rules) RuleWarnings.RequireMatching(rules, policy.Rules, GrainTypes(clusters));
+        return wanted;
     }
 
     /// <summary>An answer with <c>warnings</c>, when there are any.</summary>
