@@ -70,8 +70,8 @@ public sealed class EventHubStreamOptions
 
     /// <summary>
     /// How to connect. Default: TLS (<c>SaslSsl</c>, or <c>Ssl</c> without a user name) with a connection string that is not an emulator's,
-    /// an <see cref="AuthorityFile"/> or a <c>CertificateFile</c>; otherwise no TLS (<c>SaslPlaintext</c>, <c>Plaintext</c>). Set
-    /// <c>SaslSsl</c> if a password crosses a network and the machine already trusts the broker's CA.
+    /// an <see cref="AuthorityFile"/>, a <c>CertificateFile</c>, or a user name for servers beyond loopback; otherwise no TLS
+    /// (<c>SaslPlaintext</c>, <c>Plaintext</c>).
     /// </summary>
     public SecurityProtocol? SecurityProtocol { get; set; }
 

@@ -53,9 +53,10 @@ internal sealed class HubConnection
         var hub = HubOf(options, azure?.EntityPath);
         var userName = options.UserName ?? (azure is null ? null : "$ConnectionString");
         var password = options.Password ?? options.ConnectionString;
-        // A CA or a certificate is useless without TLS, so setting either implies it.
+        // A CA or a certificate is useless without TLS, so setting either implies it. So does a password that leaves the machine.
         var isTls = azure is { IsEmulator: false } || !string.IsNullOrEmpty(options.AuthorityFile)
-            || !string.IsNullOrEmpty(options.CertificateFile);
+            || !string.IsNullOrEmpty(options.CertificateFile)
+            || (azure is null && userName is not null && !servers.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback));
         var protocol = options.SecurityProtocol ?? (isTls, userName) switch
         {
             (true, not null) => SecurityProtocol.SaslSsl,
@@ -93,6 +94,8 @@ internal sealed class HubConnection
     }
 
     public override string ToString() => $"{Hub} on {Servers}";
+
+    private static bool IsLoopback(string server) => Uri.TryCreate($"tcp://{server}", UriKind.Absolute, out var url) && url.IsLoopback;
 }
 
 /// <summary>The parts of an Event Hubs connection string that the Kafka endpoint needs. The string itself is the password.</summary>

@@ -70,7 +70,10 @@ public sealed class HubSection
     /// <summary>File with the password; it may be replaced while the silo runs.</summary>
     public string PasswordFile { get; set; } = "";
 
-    /// <summary>How to connect; defaults to TLS with a connection string or an <see cref="AuthorityFile"/>, otherwise to no TLS.</summary>
+    /// <summary>
+    /// How to connect. The default is TLS with a connection string, an <see cref="AuthorityFile"/>, or a <see cref="UserName"/> for
+    /// servers beyond loopback; otherwise no TLS.
+    /// </summary>
     public SecurityProtocol? SecurityProtocol { get; set; }
 
     /// <summary>PEM file with the CAs to trust for TLS; empty for the machine's trust store.</summary>
@@ -238,12 +241,6 @@ internal static class HubSectionValidator
                 hub.AuthorityFile.Length == 0 || protocol is SecurityProtocol.SaslSsl or SecurityProtocol.Ssl, $"{key}:SecurityProtocol",
                 protocol,
                 "does not use TLS, but AuthorityFile is set: remove that, or use SaslSsl or Ssl.");
-        }
-        else if (logsIn && hub.AuthorityFile.Length == 0 && !servers.All(PlainTextRule.IsLoopback))
-        {
-            problems.Warn($"{key}:UserName", hub.UserName,
-                $"its password crosses the network in clear text. Set {key}:SecurityProtocol=SaslSsl, or {key}:AuthorityFile if the "
-                + "system does not trust the brokers' CA. Set SaslPlaintext if this is intended.");
         }
     }
 

@@ -98,8 +98,14 @@ public sealed class HubDecisionsTests
                 : default);
 
     [Theory]
+    [InlineData("127.0.0.1:9092, localhost:9093,[::1]:9092", SecurityProtocol.SaslPlaintext)]
+    [InlineData("127.0.0.1:9092,hub:9092", SecurityProtocol.SaslSsl)]
+    public void Password_ForServersBeyondLoopback_IsSentOverTls(string servers, SecurityProtocol expected) => Assert.Equal(
+        expected, HubConnection.From(new() { BootstrapServers = servers, Hub = "orders", UserName = "u", Password = "p" }).Protocol);
+
+    [Theory]
     [InlineData("u", true, SecurityProtocol.SaslSsl)]
-    [InlineData("u", false, SecurityProtocol.SaslPlaintext)]
+    [InlineData("u", false, SecurityProtocol.SaslSsl)]
     [InlineData(null, true, SecurityProtocol.Ssl)]
     [InlineData(null, false, SecurityProtocol.Plaintext)]
     public void Connection_WithAnAuthorityToTrust_IsOverTls(string? user, bool authority, SecurityProtocol expected)

@@ -199,26 +199,6 @@ public sealed class SiloSettingsTests
             StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("hub-a:9092", "", true)]
-    [InlineData("hub-a:9092", "SaslPlaintext", false)]
-    [InlineData("hub-a:9092", "SaslSsl", false)]
-    [InlineData("127.0.0.1:9092,localhost:9093,[::1]:9092", "", false)]
-    public void Hub_PasswordInClearText_IsWarnedOfUnlessItIsMeant(string servers, string protocol, bool warned)
-    {
-        var problems = new ConfigurationProblems();
-        HubSectionValidator.Validate("a", new HubSection
-        {
-            BootstrapServers = servers, UserName = "silo", PasswordFile = "/secrets/hub",
-            SecurityProtocol = protocol.Length > 0 ? Enum.Parse<Confluent.Kafka.SecurityProtocol>(protocol) : null,
-        }, problems);
-
-        Assert.Empty(problems.All);
-        Assert.Equal(warned,
-            problems.Warnings.Any(
-                w => w.ToString().Contains("clear text. Set Replication:Hubs:a:SecurityProtocol=SaslSsl", StringComparison.Ordinal)));
-    }
-
     [Fact]
     public void Connections_WithoutLimits_AreCapped()
     {
