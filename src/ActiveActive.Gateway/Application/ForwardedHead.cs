@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using ActiveActive.Gateway.Admin.Access;
 using ActiveActive.Gateway.Application.Core;
 using ActiveActive.Gateway.Routing;
 using ActiveActive.Operations.Web;
@@ -23,6 +24,7 @@ internal sealed class ForwardedHead(Affinity affinity, ForwardedRequest attempts
         proxyRequest.RequestUri = new Uri(destinationPrefix);
         foreach (var (name, _) in request.Headers)
             if (IsOfAProxy(name)) headers.Remove(name);
+        RemoveOperatorCookies(request, proxyRequest);
         // The gateway has answered it. The handler would also take it as leave to repeat the request.
         headers.Remove("Expect");
         _mayNegotiate = Negotiation.MayBe(request);
@@ -71,6 +73,16 @@ internal sealed class ForwardedHead(Affinity affinity, ForwardedRequest attempts
         foreach (var (name, values) in content.Headers.NonValidated) response.Content.Headers.TryAddWithoutValidation(name, values);
         response.Content.Headers.ContentLength = bytes.Length;
         return true;
+    }
+
+    /// <summary>A browser sends the console's cookies to every port of its host, and whoever has them is an operator.</summary>
+    private static void RemoveOperatorCookies(HttpRequest request, HttpRequestMessage forwarded)
+    {
+        if (!request.Headers.Cookie.Any(header => header!.Contains("aa-", StringComparison.Ordinal))) return;
+        var others = request.Headers.Cookie.SelectMany(header => header!.Split(';', StringSplitOptions.TrimEntries))
+            .Where(cookie => !SessionEndpoints.IsOperatorCookie(cookie.Split('=')[0])).ToArray();
+        forwarded.Headers.Remove("Cookie");
+        if (others.Length > 0) forwarded.Headers.TryAddWithoutValidation("Cookie", string.Join("; ", others));
     }
 
     private static bool IsOfAProxy(string header) =>

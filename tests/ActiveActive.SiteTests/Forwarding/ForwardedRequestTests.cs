@@ -28,7 +28,8 @@ public sealed class ForwardedRequestTests(ShopGateway shop)
             shop, [$"Gateway:Application:a={server.Url}", .. ApplicationStub.Tls(secrets).Where(_ => isTls)]);
 
         var answer = await Answer.SendAsync(
-            gateway.Public, "PUT", "/things/1", "{}", "Host: app.example", "Cookie: a=1; b=2", "Authorization: Basic dXNlcg==",
+            gateway.Public, "PUT", "/things/1", "{}", "Host: app.example", "Authorization: Basic dXNlcg==",
+            "Cookie: aa-key=secret; a=1; aa-name=ann; b=2; aa-session-a=sealed",
             "Max-Staleness: ours", "X-Forwarded-For: 192.0.2.1", "X-Forwarded-Proto: https", "X-Forwarded-Host: other.example",
             "X-Forwarded-Prefix: /x", "Forwarded: for=192.0.2.1");
 

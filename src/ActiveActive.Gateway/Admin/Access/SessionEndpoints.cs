@@ -12,7 +12,14 @@ namespace ActiveActive.Gateway.Admin.Access;
 /// path that set it.</remarks>
 internal static class SessionEndpoints
 {
+    /// <summary>Begins the names of the cookies of a single sign-on.</summary>
+    public const string SignOnCookies = "aa-session-";
+
     private const string NameCookie = "aa-name";
+
+    /// <summary>Whether a cookie is one of the console's.</summary>
+    public static bool IsOperatorCookie(string name) =>
+        name is OperationsKey.CookieName or NameCookie || name.StartsWith(SignOnCookies, StringComparison.Ordinal);
     private const int LongestName = 40;
 
     public static void MapSession(this IEndpointRouteBuilder endpoints, OperatorAccess access)

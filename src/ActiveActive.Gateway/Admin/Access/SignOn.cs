@@ -39,7 +39,7 @@ internal sealed partial class SignOn(
         }).AddCookie(Session, options =>
         {
             // Consoles on one host share their cookies.
-            options.Cookie.Name = $"aa-session-{Uri.EscapeDataString(settings.Gateway.Site)}";
+            options.Cookie.Name = SessionEndpoints.SignOnCookies + Uri.EscapeDataString(settings.Gateway.Site);
             // The dashboard's listener renews it too, and does not know of the proxy.
             if (_operators.Options.ConsoleUrl.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
                 options.Cookie.SecurePolicy = CookieSecurePolicy.Always;
