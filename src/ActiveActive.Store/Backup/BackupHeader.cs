@@ -63,6 +63,10 @@ public sealed record BackupSummary
     /// <summary>How many states were left out because the store had damaged them; null for none.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal int? Skipped { get; set; }
+
+    /// <summary>Whether its groups of strong state are from different moments, so that it may have a part of a transaction.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsTorn { get; set; }
 }
 
 /// <summary>Serializer contract of both.</summary>

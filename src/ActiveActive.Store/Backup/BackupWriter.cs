@@ -38,6 +38,9 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
     /// <summary>See <see cref="BackupSummary.Skipped"/>.</summary>
     internal int Skipped { get; set; }
 
+    /// <summary>See <see cref="BackupSummary.IsTorn"/>.</summary>
+    internal bool IsTorn { get; set; }
+
     /// <summary>Begins a backup.</summary>
     /// <param name="stream">Where it goes; stays open.</param>
     /// <param name="header">The backup's header.</param>
@@ -94,7 +97,7 @@ public sealed class BackupWriter : IDisposable, IRecordWriter
     public async Task<BackupSummary> CompleteAsync(DateTimeOffset endedAt, CancellationToken cancellationToken = default)
     {
         await FlushAsync(cancellationToken).ConfigureAwait(false);
-        var summary = new BackupSummary { EndedAt = endedAt, Records = _records, Skipped = Skipped > 0 ? Skipped : null };
+        var summary = new BackupSummary { EndedAt = endedAt, Records = _records, Skipped = Skipped > 0 ? Skipped : null, IsTorn = IsTorn };
         await WriteBlockAsync(
             BackupFormat.End, JsonSerializer.SerializeToUtf8Bytes(summary, BackupJson.Default.BackupSummary), cancellationToken)
             .ConfigureAwait(false);

@@ -32,7 +32,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         var to = new Option<string?>("--to") { Description = "output file", HelpName = "FILE" };
         var force = new Option<bool>("--force") { Description = "overwrite an existing file" };
         var incomplete = new Option<bool>("--allow-incomplete")
-        { Description = "do not wait until a store that may have lost replicated state is refilled" };
+        { Description = "accept a store that has yet to be refilled, or a clustered one whose writes never pause" };
         var command = new Command(
             "backup", "Back up a site's grain state to a file while its silos run, and check the file. Nothing is written to the store.")
         { to, force, incomplete, _site, _withoutStrong, Check() };
@@ -54,7 +54,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
             if (arbiter is not null && damaged.Count == 0 && !GapsOf(header, summary).Any())
                 await RecordAsync(screen, arbiter, header, stop).ConfigureAwait(false);
             Show(screen, file, header, summary, damaged, TimeProvider.System.GetElapsedTime(began));
-            return damaged.Count == 0 ? ClientProgram.Ok : ClientProgram.Failed;
+            return damaged.Count == 0 && (!summary.IsTorn || parsed.GetValue(incomplete)) ? ClientProgram.Ok : ClientProgram.Failed;
         });
         return command;
     }
@@ -172,7 +172,7 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
         {
             file, backup = header.Id, header.ServiceId, header.Site, header.BeganAt, summary.EndedAt, header.Groups,
             records = summary.Records, bytes = new FileInfo(file).Length, damaged, seconds = took.TotalSeconds,
-            unfilled = header.Unfilled ?? 0, skipped = summary.Skipped ?? 0, header.Affinity,
+            unfilled = header.Unfilled ?? 0, skipped = summary.Skipped ?? 0, torn = summary.IsTorn, header.Affinity,
         },
         console =>
         {
@@ -192,6 +192,9 @@ internal sealed class BackupCommands(CommonOptions common, Func<ParseResult, Own
     {
         if (header.Unfilled is { } unfilled) yield return $"INCOMPLETE: {unfilled} partitions had not been refilled from the other site";
         if (summary.Skipped is { } skipped) yield return $"INCOMPLETE: {skipped} damaged states were left out";
+        if (summary.IsTorn)
+            yield return "INCOMPLETE: writes to the clustered store never paused, so it may have a part of a transaction. "
+                + "Back up at a quieter time";
     }
 
     private static string NameOf(BackupPart part) => part switch

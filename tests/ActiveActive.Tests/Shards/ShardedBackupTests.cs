@@ -31,10 +31,27 @@ public sealed class ShardedBackupTests
         Assert.Equal([written, written], await ends.ToArrayAsync());
     }
 
+    [Theory, InlineData(20, false), InlineData(int.MaxValue, true)]
+    public async Task Backup_OfAClusteredStore_WaitsUntilItIsStill_OrIsMarkedAsTorn(int writes, bool isTorn)
+    {
+        var (arbiter, site, reads) = (new VolatileArbiter(), SiteId.Parse("a"), 0);
+        await arbiter.CommitAsync(OwnershipOperations.Create([new(0), new(1)], [new(site, "a0")], _ => site), default);
+        var cluster = new Logs(() => Task.FromResult(Math.Min(++reads, writes))) { SpansGroups = false };
+        using var file = new MemoryStream();
+        using var writer = await BackupWriter.CreateAsync(file, new() { Id = "1", ServiceId = "s", Site = "a", BeganAt = default });
+
+        await StrongBackup.SaveAsync(cluster, site, arbiter, writer, new SkippingClock(), default);
+        await writer.CompleteAsync(default);
+
+        using var reader = await BackupReader.OpenAsync(new MemoryStream(file.ToArray()));
+        var ends = reader.ReadAsync().Where(record => StrongRecords.KindOf(record) == StrongRecordKind.End).Select(StrongRecords.PlaceOf);
+        Assert.Equal((isTorn ? 2 : 1, isTorn), (await ends.Distinct().CountAsync(), reader.Summary!.IsTorn));
+    }
+
     /// <summary>A store without cells, whose logs are as long as the test says.</summary>
     private sealed class Logs(Func<Task<int>> length) : IStrongInspection
     {
-        public bool SpansGroups => true;
+        public bool SpansGroups { get; init; } = true;
 
         public async Task<LogLook?[]> ReadLogsAsync(int first, long[] known, int bytes, CancellationToken cancellationToken)
         {

@@ -8,8 +8,9 @@ namespace ActiveActive.Arbitration;
 /// <summary>Backs up all strong state of an installation from one site's store, while silos keep writing.</summary>
 /// <remarks>
 /// <para>The copy is a consistent snapshot of <b>all</b> groups: an effect never appears without its cause. The cells are read first, one
-/// by one; concurrent writes are read from the logs (<see cref="GroupCopy"/>); and the final read covers all logs atomically. On a
-/// clustered store it covers one group at a time. Several stores are read twice, until no log has changed in between.</para>
+/// by one; concurrent writes are read from the logs (<see cref="GroupCopy"/>); and the final read covers all logs atomically.
+/// Several stores, and the servers of a clustered one, are read twice, until no log has changed in between. Silos pause for that only if
+/// they have several stores, so the copy of a busy cluster is marked as torn.</para>
 /// <para>The store is in every group's in-sync set before and after that read, and no set changed in between. So it had every write
 /// acknowledged until then (S2).</para>
 /// </remarks>
@@ -32,6 +33,9 @@ public sealed class StrongBackup
 
     /// <summary>Tries to find a moment when nothing is missing.</summary>
     private const int MaxLooks = 1_000;
+
+    /// <summary>Tries, of a second each, to find a moment when nothing is written to a clustered store.</summary>
+    private const int MaxLooksAtCluster = 30;
 
     /// <summary>Maximum waits for a store that is out of a set, or for a leaderless arbiter: ten minutes in total.</summary>
     private const int MaxPauses = 600;
@@ -115,7 +119,9 @@ public sealed class StrongBackup
             }
 
             var found = await FollowAsync(cancellationToken).ConfigureAwait(false);
-            if (_store is ShardedInspection) found = await FollowUntilStillAsync(found, cancellationToken).ConfigureAwait(false);
+            _backup.IsTorn = !_store.SpansGroups && _store is not ShardedInspection && looks >= MaxLooksAtCluster;
+            if ((_store is ShardedInspection || !_store.SpansGroups) && !_backup.IsTorn)
+                found = await FollowUntilStillAsync(found, cancellationToken).ConfigureAwait(false);
             if (found is null || !found.Index().All(look => _copies[look.Index].IsCompleteWith(look.Item))) continue;
             IReadOnlyList<GroupSet> after;
             RecordedAffinity affinity;
@@ -158,7 +164,7 @@ public sealed class StrongBackup
             var now = await FollowAsync(cancellationToken).ConfigureAwait(false);
             if (now.Zip(before).All(log => log.First.EndsAs(log.Second))) return now;
             before = now;
-            await (askedAt is null
+            await (askedAt is null && _store is ShardedInspection
                 ? new LayoutRecord(_arbiter, _site).AskForPauseAsync() : Task.Delay(Pause / 100, _time, cancellationToken))
                 .ConfigureAwait(false);
         }
