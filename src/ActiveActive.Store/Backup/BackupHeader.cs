@@ -48,6 +48,14 @@ public sealed record BackupHeader
     /// <summary>The rule by which its strong state is grouped; null for none.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Affinity { get; set; }
+
+    /// <summary>The parts of the traffic policy, as the arbiter has them; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal byte[][]? Policy { get; set; }
+
+    /// <summary>The arbiter's rule on takeovers, which follows from that policy; null for none.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal byte[]? TakeOvers { get; set; }
 }
 
 /// <summary>Metadata at the end of a backup. Without it the backup is incomplete.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActiveActive.Arbitration;
+using ActiveActive.Protocol.Arbiter;
 using ActiveActive.Protocol.Ownership;
 using ActiveActive.Replication;
 using ActiveActive.Store;
@@ -9,6 +10,13 @@ namespace ActiveActive.Operator.Backup;
 /// <summary>What an installation knows about its data, on its way into a backup and out of it (O8).</summary>
 internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Removed, IReadOnlyList<SiteId> Far)
 {
+    /// <summary>Where the arbiter has the numbered parts of the traffic policy.</summary>
+    private const string PolicyRoot = "agreed/traffic-policy/";
+
+    public byte[][] Policy { get; private init; } = [];
+
+    public byte[]? TakeOvers { get; private init; }
+
     public bool WasExported { get; private init; }
 
     public AffinityRule Affinity { get; private init; } = AffinityRule.None;
@@ -27,10 +35,14 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
             await new DataNotes(arbiter).ExchangeKindsAsync(new Dictionary<string, string>(), cancellationToken).ConfigureAwait(false);
         foreach (var (name, value) in agreed) kinds.TryAdd(name, value);
         var listing = (await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing;
+        // After the rule on takeovers, which must not be newer than its policy.
+        var policy = (await arbiter.ListAsync(PolicyRoot, cancellationToken).ConfigureAwait(false)).RequireEntries();
         return new(kinds, [.. ListedSites.RemovedIn(listing)], new SiteChanges(listing).Followers)
         {
             WasExported = listing.Any(entry => entry.Key == OwnershipKeys.Export),
             Affinity = RecordedAffinity.In(listing).Rule,
+            Policy = [.. policy.Select(part => part.Value.ToArray())],
+            TakeOvers = listing.Where(entry => entry.Key == OwnershipKeys.TakeOvers).Select(rule => rule.Value.ToArray()).FirstOrDefault(),
         };
     }
 
@@ -42,6 +54,7 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
             await store.RegisterAsync(Register.Classes, name, value, isNew: true, cancellationToken).ConfigureAwait(false);
         if (arbiter is not null)
             await new DataNotes(arbiter).ExchangeKindsAsync(backup.Kinds ?? [], cancellationToken).ConfigureAwait(false);
+        if (arbiter is not null) await RestorePolicyAsync(backup, arbiter, cancellationToken).ConfigureAwait(false);
         // Never as a pause: the export that is to follow has to begin with the restored data (O11).
         if (arbiter is not null && backup.WasExported)
             await arbiter.PutOnceAsync(OwnershipKeys.Export, ExportPause.Encode(ExportStage.Over), cancellationToken).ConfigureAwait(false);
@@ -53,5 +66,16 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
             await (arbiter?.PutOnceAsync(OwnershipKeys.Removal(site), OwnershipRecords.Encode(removal), cancellationToken)
                 ?? (Task)store.RegisterAsync(Register.Sites, site.Value, record, isNew: true, cancellationToken)).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>A policy that is already there stays. A gateway that has a newer one replaces it, as it does any other.</summary>
+    private static async Task RestorePolicyAsync(BackupHeader backup, IArbiter arbiter, CancellationToken cancellationToken)
+    {
+        if (backup.TakeOvers is { } rule)
+            await arbiter.PutOnceAsync(OwnershipKeys.TakeOvers, rule, cancellationToken).ConfigureAwait(false);
+        if (backup.Policy is not { } parts) return;
+        var all = parts.Index().Aggregate(
+            ArbiterTransaction.Empty, (change, part) => change.Put($"{PolicyRoot}{part.Index:d2}", ArbiterRevision.Absent, part.Item));
+        (await arbiter.CommitAsync(all, cancellationToken).ConfigureAwait(false)).RequireKnown();
     }
 }

@@ -70,6 +70,8 @@ internal sealed class SiteBackup(StoreSet given, IArbiter? arbiter, TimeProvider
             Removed = known.Removed is [] ? null : [.. known.Removed.Select(removed => removed.Value)],
             WasExported = known.WasExported,
             Affinity = known.Affinity.IsNone ? null : known.Affinity.Text,
+            Policy = known.Policy is [] ? null : known.Policy,
+            TakeOvers = known.TakeOvers,
         };
         using var writer = _writer = await BackupWriter.CreateAsync(stream, header, cancellationToken).ConfigureAwait(false);
         // Strong state last, so the backup never has a cart emptied by an order without that order.

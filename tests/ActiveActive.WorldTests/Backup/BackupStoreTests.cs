@@ -159,6 +159,24 @@ public sealed class BackupStoreTests : IAsyncLifetime
         Assert.Equal(wasExported ? ExportStage.Over : ExportStage.Never, (await ExportPause.ReadAsync(fresh, Cancelled)).Stage);
     }
 
+    [Fact]
+    public async Task Restore_OfABackupUnderManualFailover_HasThePolicyAndTheRuleOnTakeovers()
+    {
+        if (_redis.Missing is not null) Assert.Skip(_redis.Missing);
+        var (before, fresh) = (new VolatileArbiter(), new VolatileArbiter());
+        (string Key, byte[] Value)[] kept =
+        [
+            ("agreed/traffic-policy/00", "{\"rules\":"u8.ToArray()), ("agreed/traffic-policy/01", "[]}"u8.ToArray()),
+            (OwnershipKeys.TakeOvers, OwnershipRecords.Encode(new TakeOverRule(IsAutomatic: false, [], 7, "gateway-a"))),
+        ];
+        foreach (var (key, value) in kept) await before.PutOnceAsync(key, value, Cancelled);
+        await BackUpAFewAsync(before);
+
+        await RestoreAsync(_garnet, fresh);
+
+        foreach (var (key, value) in kept) Assert.Equal(value, (await fresh.RequireEntryAsync(key, Cancelled)).Value.ToArray());
+    }
+
     /// <summary>Backs up a store with a little of each kind of state.</summary>
     private async Task BackUpAFewAsync(VolatileArbiter? arbiter = null)
     {
