@@ -30,7 +30,9 @@ public static class StoreConnectionString
         if (configuration.EndPoints.Count == 0) throw new FormatException("names no host");
         if (!configuration.EndPoints.All(IsAddress)) throw new FormatException("names a host with invalid characters");
         // The client library prefers RESP3, which not every proxy speaks: an update must not change what a store is sent.
-        configuration.Protocol ??= RedisProtocol.Resp2;
+        // Its options cannot tell whether one was named: they answer with a default for some providers' hosts.
+        if (!text.Split(',').Any(option => option.Split('=')[0].Trim().Equals("protocol", StringComparison.OrdinalIgnoreCase)))
+            configuration.Protocol = RedisProtocol.Resp2;
         files.ApplyTo(configuration);
         if (password is null) return configuration;
         if (!string.IsNullOrEmpty(configuration.Password))

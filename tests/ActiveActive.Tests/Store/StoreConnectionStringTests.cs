@@ -28,6 +28,8 @@ public sealed class StoreConnectionStringTests
     [Theory]
     [InlineData("redis-a:6379", RedisProtocol.Resp2)]
     [InlineData("redis://redis-a", RedisProtocol.Resp2)]
+    [InlineData("shop.westeurope.redis.azure.net:10000", RedisProtocol.Resp2)]
+    [InlineData("redis-1.c1.redns.redis-cloud.com:12000", RedisProtocol.Resp2)]
     [InlineData("redis-a:6379,protocol=resp3", RedisProtocol.Resp3)]
     public void Parse_TheProtocol_IsResp2UnlessAnotherIsNamed(string text, RedisProtocol expected) =>
         Assert.Equal(expected, StoreConnectionString.Parse(text).Protocol);
