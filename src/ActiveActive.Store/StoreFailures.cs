@@ -42,8 +42,11 @@ public static class StoreFailures
     /// <returns><see cref="CallOutcome.NotApplied"/> only if it was not sent, or the server reports that none of it ran.</returns>
     public static CallOutcome OutcomeOf(Exception failure) => failure switch
     {
-        RedisConnectionException { CommandStatus: CommandStatus.WaitingToBeSent } => CallOutcome.NotApplied,
-        RedisTimeoutException { Commandstatus: CommandStatus.WaitingToBeSent } => CallOutcome.NotApplied,
+        // The status alone is not enough: it changes only after the write, and a timeout or a broken connection can come in between.
+        RedisConnectionException
+        {
+            CommandStatus: CommandStatus.WaitingToBeSent, FailureType: ConnectionFailureType.UnableToResolvePhysicalConnection,
+        } => CallOutcome.NotApplied,
         // In a cluster: the target of a redirect could not be reached.
         RedisConnectionException { FailureType: ConnectionFailureType.UnableToConnect } => CallOutcome.NotApplied,
         RedisServerException server => OutcomeOf(server.Message),

@@ -69,6 +69,9 @@ public sealed class StoreFailuresTests
     {
         Assert.Equal(CallOutcome.NotApplied,
             StoreFailures.OutcomeOf(new RedisConnectionException(
+                ConnectionFailureType.UnableToResolvePhysicalConnection, CommandFlags.None, "none", null, CommandStatus.WaitingToBeSent)));
+        Assert.Equal(CallOutcome.Unknown,
+            StoreFailures.OutcomeOf(new RedisConnectionException(
                 ConnectionFailureType.SocketClosed, CommandFlags.None, "gone", null, CommandStatus.WaitingToBeSent)));
         Assert.Equal(CallOutcome.Unknown,
             StoreFailures.OutcomeOf(new RedisConnectionException(
@@ -76,7 +79,7 @@ public sealed class StoreFailuresTests
         Assert.Equal(CallOutcome.NotApplied,
             StoreFailures.OutcomeOf(new RedisConnectionException(
                 ConnectionFailureType.UnableToConnect, CommandFlags.None, "a server named by another is away")));
-        Assert.Equal(CallOutcome.NotApplied,
+        Assert.Equal(CallOutcome.Unknown,
             StoreFailures.OutcomeOf(new RedisTimeoutException(CommandFlags.None, "late", CommandStatus.WaitingToBeSent)));
         Assert.Equal(CallOutcome.Unknown,
             StoreFailures.OutcomeOf(new RedisTimeoutException(CommandFlags.None, "late", CommandStatus.WaitingInBacklog)));
