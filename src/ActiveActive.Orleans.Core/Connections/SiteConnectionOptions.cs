@@ -40,7 +40,7 @@ public sealed class SiteConnectionOptions
 
 /// <summary>A server that a silo connects to.</summary>
 /// <param name="Section">Its settings: <c>Store</c>, <c>Store:Shards:1</c>, <c>Membership</c> or <c>Replication:Hubs:a</c>.</param>
-/// <param name="Host">The first host of its connection string.</param>
+/// <param name="Host">The first host of its connection string; for the password of a PostgreSQL, the one that is asked.</param>
 /// <param name="Port">That host's port.</param>
 /// <param name="User">The user of its connection string; null for none.</param>
 public sealed record SiteServer(string Section, string Host, int Port, string? User);

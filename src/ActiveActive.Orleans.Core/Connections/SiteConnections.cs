@@ -46,6 +46,14 @@ internal sealed class SiteConnections(IOptions<SiteConnectionOptions> options, T
         foreach (var password in _passwords.Values) password.Value.Dispose();
     }
 
+    private static SiteServer ServerOf(string section, NpgsqlConnectionStringBuilder address)
+    {
+        var first = address.Host!.Split(',', StringSplitOptions.TrimEntries)[0];
+        return Uri.TryCreate($"tcp://{first}", UriKind.Absolute, out var url) && url.Host.Length > 0
+            ? new SiteServer(section, url.DnsSafeHost, url.Port < 0 ? address.Port : url.Port, address.Username)
+            : new SiteServer(section, first, address.Port, address.Username);
+    }
+
     private void Configure(string section, ConfigurationOptions redis, bool hasPasswordFile)
     {
         var (host, port) = redis.EndPoints[0] switch
@@ -64,14 +72,11 @@ internal sealed class SiteConnections(IOptions<SiteConnectionOptions> options, T
     private void Configure(string section, NpgsqlDataSourceBuilder postgres, bool hasPasswordFile)
     {
         var address = postgres.ConnectionStringBuilder;
-        var first = address.Host!.Split(',', StringSplitOptions.TrimEntries)[0];
-        var server = Uri.TryCreate($"tcp://{first}", UriKind.Absolute, out var url) && url.Host.Length > 0
-            ? new SiteServer(section, url.DnsSafeHost, url.Port < 0 ? address.Port : url.Port, address.Username)
-            : new SiteServer(section, first, address.Port, address.Username);
+        // Npgsql gives the callbacks the settings for the one host that it is connecting to. An IAM token is valid for that alone.
         if (_options.GetPassword is { } ask && !hasPasswordFile && address is { Password: null, Passfile: null })
             postgres.UsePasswordProvider(
-                _ => ask(server, CancellationToken.None).AsTask().GetAwaiter().GetResult() ?? "",
-                async (_, cancellationToken) => await ask(server, cancellationToken).ConfigureAwait(false) ?? "");
-        _options.ConfigurePostgreSql?.Invoke(server, postgres);
+                host => ask(ServerOf(section, host), CancellationToken.None).AsTask().GetAwaiter().GetResult() ?? "",
+                async (host, cancellationToken) => await ask(ServerOf(section, host), cancellationToken).ConfigureAwait(false) ?? "");
+        _options.ConfigurePostgreSql?.Invoke(ServerOf(section, address), postgres);
     }
 }
