@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
@@ -72,12 +73,41 @@ internal static partial class WebKeysHosting
         if (folder is not { Exists: true }) return [];
         try
         {
-            return [.. folder.EnumerateFiles("*.xml").Select(file => XElement.Load(file.FullName))];
+            var keys = folder.EnumerateFiles("*.xml").Select(file => XElement.Load(file.FullName));
+            return [.. keys.Where(key => TryUnprotect(key) || RefuseIfNamed())];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or System.Xml.XmlException)
         {
             throw new ConfigurationException("WebKeys:ImportFolder", folder.FullName, $"a key file cannot be read: {error.Message}");
         }
+
+        bool RefuseIfNamed() => options.ImportFolder.Length == 0 ? false : throw new ConfigurationException(
+            "WebKeys:ImportFolder", folder.FullName,
+            "a key there is encrypted with Windows' DPAPI, for another machine or user. Start one server with this setting as that user "
+            + "on that machine, which gives the keys to all; or remove the setting, which signs everybody out.");
+    }
+
+    /// <summary>Takes Windows' encryption off a key, since no other server could. The whole ring is sealed.</summary>
+    /// <returns>False if this machine cannot.</returns>
+    private static bool TryUnprotect(XElement key)
+    {
+        try
+        {
+            foreach (var secret in key.Descendants().Where(IsOfDpapi).ToArray())
+            {
+                if (!OperatingSystem.IsWindows()) return false;
+                secret.ReplaceWith(new DpapiXmlDecryptor().Decrypt(secret.Elements().Single()));
+            }
+
+            return true;
+        }
+        catch (CryptographicException)
+        {
+            return false;
+        }
+
+        static bool IsOfDpapi(XElement element) =>
+            element.Attribute("decryptorType")?.Value.StartsWith(typeof(DpapiXmlDecryptor).FullName!, StringComparison.Ordinal) == true;
     }
 
     [LoggerMessage(3, LogLevel.Information, "{Count} earlier key files are added to the shared key ring")]

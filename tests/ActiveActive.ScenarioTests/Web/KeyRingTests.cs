@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using ActiveActive.Operations;
 using ActiveActive.Operations.Web;
 using ActiveActive.Testing;
 using ActiveActive.Tests.Habits;
@@ -79,6 +80,23 @@ public sealed class KeyRingTests(ScriptedSites sites) : IClassFixture<ScriptedSi
 
         Assert.Equal("ann", Protector(Start(sites.B)).Unprotect(text));
         Assert.Single(KeysOf(Start(sites.B, importFolder: folder.FullName)).GetAllKeys());
+    }
+
+    [Fact]
+    public void Keys_EncryptedForAnotherWindowsMachine_AreRefused()
+    {
+        var folder = TestFolder.Create();
+        File.WriteAllText($"{folder}/key-1.xml", """
+            <key><descriptor><descriptor>
+              <encryptedSecret decryptorType="Microsoft.AspNetCore.DataProtection.XmlEncryption.DpapiXmlDecryptor, Any">
+                <encryptedKey><value>AQAA</value></encryptedKey>
+              </encryptedSecret>
+            </descriptor></descriptor></key>
+            """);
+
+        var refusal = Assert.Throws<ConfigurationException>(() => KeysOf(Start(sites.A, importFolder: folder)));
+
+        Assert.Contains("encrypted with Windows' DPAPI", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
