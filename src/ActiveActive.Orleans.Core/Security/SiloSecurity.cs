@@ -91,7 +91,7 @@ internal sealed record SiloSecurity(
             rule.Check(
                 $"{key}:BootstrapServers", hub.BootstrapServers,
                 hub.BootstrapServers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
-                !isSaidPlain && hub is not { SecurityProtocol: null, AuthorityFile: "", CertificateFile: "" },
+                !isSaidPlain && hub is not { SecurityProtocol: null, AuthorityFile: "", CertificateFile: "", UserName: "" },
                 $"set {key}:AuthorityFile, or {key}:SecurityProtocol to Ssl or SaslSsl");
         }
     }

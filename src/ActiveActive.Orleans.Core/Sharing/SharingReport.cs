@@ -53,9 +53,8 @@ internal sealed partial class SharingReport(
         ];
     }
 
-    /// <summary>An application may rely on one to keep clients of its silos' ports from its data.</summary>
     private static SharingEntry OfFilter(string name) =>
-        new("filter", name, "guards the application's grains, but not ours, which reach all state: keep clients out with TLS");
+        new("filter", name, "also sees the calls of clients, gateways and front ends to the platform's grains");
 
     private SharingEntry PerSite(string kind, string name, string setting, string warning) => Options.SiteLocal.Contains(setting)
         ? new(kind, name, $"per site (Sharing:SiteLocal has {setting})")
@@ -77,8 +76,6 @@ internal sealed partial class SharingReport(
     {
         var isMemory = typeof(MemoryGrainStorage).IsAssignableFrom(provider);
         if (provider == typeof(StrongGrainStorage)) return new("storage", name, "strong state (AddStrongGrainStorage)");
-        if (Options.KeepProviders.Contains(name) && provider?.Name == "RedisGrainStorage" && name != DeclaredState.ProviderOf(null))
-            return new("storage", name, $"{Kept("storage", name).How}; plain Orleans cannot read what it writes here");
         if (Options.KeepProviders.Contains(name))
             return !isMemory && provider is not null ? Kept("storage", name) : PerSite(
                 "storage", name, $"storage:{name}",

@@ -16,11 +16,11 @@ internal static class SessionEndpoints
     public const string SignOnCookies = "aa-session-";
 
     private const string NameCookie = "aa-name";
+    private const int LongestName = 40;
 
     /// <summary>Whether a cookie is one of the console's.</summary>
     public static bool IsOperatorCookie(string name) =>
         name is OperationsKey.CookieName or NameCookie || name.StartsWith(SignOnCookies, StringComparison.Ordinal);
-    private const int LongestName = 40;
 
     public static void MapSession(this IEndpointRouteBuilder endpoints, OperatorAccess access)
     {
