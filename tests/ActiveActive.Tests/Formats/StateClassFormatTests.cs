@@ -26,6 +26,16 @@ public sealed class StateClassFormatTests
         Capture.Holds("state-members", StateCodec.Format, codec.Write(state), bytes => Show(codec.Read<Members>(bytes)!), Show(state));
     }
 
+    /// <summary>Format 5: a closed class and a union name their case.</summary>
+    [Fact]
+    public void CasesOfClosedClassesAndUnions()
+    {
+        var codec = new StateCodec();
+        var state = new Cases(new Cash(5), new Cash(6), 7L, default);
+
+        Capture.Holds("state-cases", StateCodec.Format, codec.Write(state), bytes => codec.Read<Cases>(bytes), state);
+    }
+
     [Fact]
     public void SalesOfTheShop()
     {
@@ -77,6 +87,14 @@ public sealed class StateClassFormatTests
 
         public int Counted() => _count;
     }
+
+    internal closed record Payment;
+
+    internal sealed record Cash(int Cents) : Payment;
+
+    internal union Price(Payment, long);
+
+    internal sealed record Cases(Payment Closed, Price OfClass, Price OfNumber, Price Empty);
 
     [Flags]
     internal enum Sides

@@ -114,6 +114,17 @@ public sealed class StrongFormatTests
         },
         t => string.Join(' ', t.Reminders));
 
+    /// <summary>Format 5: the version that a reminder's handle must have.</summary>
+    [Fact]
+    public void RemindersWithVersions() => HoldsState(
+        "state-reminders-versioned",
+        new ReminderTable
+        {
+            Reminders = ImmutableDictionary<string, StrongReminder>.Empty.Add(
+                "order/1\u001fresume", new StrongReminder(1_700_000_000_000, 60_000) { Version = 7 })
+        },
+        t => string.Join(' ', t.Reminders));
+
     [Fact]
     public void ReminderIndex() => HoldsState(
         "state-reminder-index", new ReminderIndex { Last = 12, CrowdedSince = 1_700_000_000_000 }, i => $"{i.Last} {i.CrowdedSince}");
