@@ -28,7 +28,7 @@ FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS operator
 COPY --from=build /programs/Operator /app/operator
 RUN cd /usr/local/bin && for name in operator:Operator client:Client; do \
       printf '#!/bin/sh\nexec dotnet /app/operator/%s.dll "$@"\n' ${name#*:} > ${name%:*} && chmod +x ${name%:*} || exit 1; done
-# The shop's, unless the container is given another.
-ENV Silo__ServiceId=shop
 USER $APP_UID
 ENTRYPOINT ["operator"]
+# The shop's, unless the container is given another.
+ENV Silo__ServiceId=shop

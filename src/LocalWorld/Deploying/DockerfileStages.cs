@@ -21,7 +21,12 @@ internal sealed class DockerfileStages(string programs, string probe)
             COPY . .
             RUN for program in Silo Gateway Operator; do dotnet publish src/$program {Options} -o /programs/$program || exit 1; done
             """;
-        return Join(build, stages.Server("silo", stages.Copy("Silo"), "Silo.dll"), stages.Gateway(), stages.Operator());
+        var tools = $"""
+            {stages.Operator()}
+            # The shop's, unless the container is given another.
+            ENV Silo__ServiceId=shop
+            """;
+        return Join(build, stages.Server("silo", stages.Copy("Silo"), "Silo.dll"), stages.Gateway(), tools);
     }
 
     /// <summary>Its programs are published already. They come last: a new release then builds no other stage again.</summary>
