@@ -1,5 +1,7 @@
+using System.Net;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
 namespace ActiveActive.Tests.Habits;
@@ -12,11 +14,14 @@ public sealed class OpenStreamTests
     {
         var stream = new EndlessStream();
         await using var sites = await ScriptedSites.StartAsync(
-            silo => silo.Services.AddHostedService<ShortShares>().Insert(0, ServiceDescriptor.Singleton<IStartupFilter>(stream)), silos: 1);
+            silo => silo.Services.AddHostedService<ShortShares>()
+                .Configure<KestrelServerOptions>(kestrel => kestrel.Listen(IPAddress.Loopback, 0))
+                .Insert(0, ServiceDescriptor.Singleton<IStartupFilter>(stream)),
+            silos: 1);
         var hasSaved = false;
         await sites.B.Grains.Script<Bare>("x").ReadAsync(g => g.OnDeactivate = () => Task.FromResult(hasSaved = true));
         using var browser = new HttpClient { Timeout = LastResort.Limit };
-        var server = sites.B.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
+        var server = sites.B.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Last();
         var request = browser.GetAsync(new Uri(server + EndlessStream.Path), TestContext.Current.CancellationToken);
         await await Task.WhenAny(stream.Opened.WaitAsync(), request);
 

@@ -153,13 +153,15 @@ public sealed class ApplicationTelemetryTests
             .AddCommandLine(["urls=http://127.0.0.1:0", "Silo:OperationsUrl=http://127.0.0.1:0", .. settings]);
         builder.Logging.ClearProviders();
         foreach (var step in steps) step(builder);
-        builder.Services.AddHealthChecks();
+        builder.Services.Configure<SharingOptions>(sharing => sharing.OnlyWarns = true).AddHealthChecks();
         await using var app = builder.Build();
-        if (builder.Configuration["Gateway:Name"] is not null) app.MapActiveActiveGateway();
+        var isGateway = builder.Configuration["Gateway:Name"] is not null;
+        if (isGateway) app.MapActiveActiveGateway();
         app.MapHealthChecks("/alive", new HealthCheckOptions { Predicate = check => check.Tags.Contains("live") });
         await app.StartAsync();
         using var http = new HttpClient { Timeout = LastResort.Limit };
-        Assert.Equal("Healthy", await http.GetStringAsync($"{app.Urls.First()}/alive"));
+        var ownUrl = isGateway ? app.Urls.First() : app.Urls.Last(); // a silo's first is Silo:OperationsUrl
+        Assert.Equal("Healthy", await http.GetStringAsync($"{ownUrl}/alive"));
 
         using var library = new ActivitySource("ActiveActive.Test");
         using var ownMeter = new Meter(Own);

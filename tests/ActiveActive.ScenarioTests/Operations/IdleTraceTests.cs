@@ -53,7 +53,7 @@ public sealed class IdleTraceTests
         var options = new TwoSitesOptions { Silos = silos, Settings = { ["OTEL_TRACES_SAMPLER"] = sampler } };
         foreach (var (key, value) in sink.Settings) options.Settings[key] = value;
         return TwoSites.StartAsync(
-            silo => silo
+            silo => silo.OnlyWarn()
                 .AddActivityPropagation() // as Orleans' manual tells applications to
                 .AddIncomingFault(Count).AddOutgoingFault(Count)
                 // Frequent probes, and nobody is voted out for missing them.

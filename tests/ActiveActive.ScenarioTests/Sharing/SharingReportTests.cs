@@ -75,13 +75,12 @@ public sealed class SharingReportTests
         Assert.Empty(Warnings(await ReadAsync(typeof(InOwn), Strong, silo => silo.AddRedisGrainStorage("own"))));
 
     [Fact]
-    public async Task FilterAndKeptRedis_WhichDoLessThanInOrleans_AreNamed()
+    public async Task Filter_WhichSeesMoreThanInOrleans_IsNamed()
     {
-        var report = await ReadAsync(typeof(InOwn), $"{Strong} KeepProviders:0=own", silo => silo
+        var report = await ReadAsync(typeof(InOwn), Strong, silo => silo
             .AddRedisGrainStorage("own").AddIncomingGrainCallFilter(call => call.Invoke()));
 
         Assert.Equal("a delegate", Assert.Single(report, entry => entry.Kind == "filter").Name);
-        Assert.Contains(report, entry => entry.Name == "own" && entry.How.Contains("Orleans cannot read", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -58,8 +58,11 @@ public sealed class DisposedSiloTests
     }
 
     /// <summary>Its services hold the settings, and those hold what the site has in memory.</summary>
-    private void Watch(ISiloBuilder silo) =>
-        _silos.Enqueue(new(silo.Services.Select(service => service.ImplementationInstance).OfType<SiloSettings>().Single()));
+    private void Watch(ISiloBuilder silo)
+    {
+        var closure = silo.Services.Single(service => service.ServiceType == typeof(SiloSettings)).ImplementationFactory!.Target!;
+        _silos.Enqueue(new(closure.GetType().GetFields().Select(held => held.GetValue(closure)).OfType<SiloSettings>().Single()));
+    }
 
     private Task UntilCollectedAsync()
     {

@@ -58,8 +58,12 @@ public sealed class GuestInHostTests
 
         Assert.Equal((HttpStatusCode.OK, ""), await AskAsync("/healthz"));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "store"), await AskAsync("/readyz")); // these silos have none
-        using var own = await http.GetAsync($"{a["urls"]}/own", Stop);
-        Assert.Equal(HttpStatusCode.Gone, own.StatusCode);
+        using var http2 = new HttpClient();
+        http2.DefaultRequestVersion = HttpVersion.Version20;
+        http2.DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact;
+        using var own = await http2.GetAsync($"{a["urls"]}/own", Stop);
+        using var ownAtProbes = await http.GetAsync($"{a.OperationsUrl}/own", Stop);
+        Assert.Equal((HttpStatusCode.Gone, HttpStatusCode.NotFound), (own.StatusCode, ownAtProbes.StatusCode));
         await Task.WhenAll(atA.StopAsync(Stop), atB.StopAsync(Stop));
 
         async Task<(HttpStatusCode, string)> AskAsync(string path)

@@ -19,6 +19,7 @@ public sealed class GatewaySettingsTests
         ["Clusters:b:Membership:Invariant"] = "System.Data.SQLite",
         ["Clusters:b:Membership:ConnectionString"] = "Data Source=b.db",
         ["Gateway:Peers:gateway-b"] = "http://10.0.0.2:8090",
+        ["Tls:AllowPlainText"] = "Clusters,Gateway:Peers",
     };
 
     [Fact]

@@ -63,6 +63,18 @@ public sealed class PlainTextTests : IDisposable
         ]));
     }
 
+    [Fact]
+    public void Hub_WithAUserBeyondLoopback_IsRefusedOnlyIfItTurnsTlsOff()
+    {
+        const string Hub = "Replication:Hubs:a";
+        string[] settings = [$"{Hub}:BootstrapServers=hub:9092", $"{Hub}:UserName=silo", $"{Hub}:PasswordFile=/secrets/hub"];
+
+        var refused = Assert.Throws<ConfigurationException>(() => Warnings("silo", [.. settings, $"{Hub}:SecurityProtocol=SaslPlaintext"]));
+
+        Assert.Empty(Warnings("silo", settings));
+        Assert.Equal($"{Hub}:BootstrapServers", Assert.Single(refused.Problems).Key);
+    }
+
     [Theory]
     [InlineData("gateway", 90, "urn:activeactive:role:silo")]
     [InlineData("silo", -1, "NotTimeValid")]

@@ -18,6 +18,7 @@ public sealed class SiloSettingsTests
         ["Store:ConnectionString"] = "redis:6379,password=hush",
         ["Replication:KeyFile"] = "/secrets/replication.key",
         ["Replication:Hubs:a:BootstrapServers"] = "hub-a:9092",
+        ["Tls:AllowPlainText"] = "Membership,Store,Replication",
     };
 
     [Fact]

@@ -26,6 +26,7 @@ public sealed class PasswordFileTests : IDisposable
         await using var server = new PrivateRedis();
         await server.InitializeAsync();
         await using var admin = await ConnectionMultiplexer.ConnectAsync($"{server.ConnectionString()},allowAdmin=true");
+        await admin.GetServers()[0].ExecuteAsync("CONFIG", "SET", "appendonly", "yes", "appendfsync", "always");
         await admin.GetServers()[0].ExecuteAsync("ACL", "SETUSER", "silo", "on", ">old", "~*", "&*", "+@all");
         // Otherwise a client with a wrong password would continue as this user.
         await admin.GetServers()[0].ExecuteAsync("ACL", "SETUSER", "default", "off");
