@@ -13,9 +13,6 @@ namespace ActiveActive.Replication;
 /// </summary>
 internal sealed class ConflictLedger(StoreConnection connection, GrainMerger merger, TimeProvider time)
 {
-    /// <summary>Marks read per partition for an unfiltered page.</summary>
-    private const int Portion = 32;
-
     /// <summary>Marks read per partition when a filter may drop most of them.</summary>
     private const int FilteredPortion = 512;
 
@@ -31,7 +28,7 @@ internal sealed class ConflictLedger(StoreConnection connection, GrainMerger mer
             ? place : throw new InvalidRequestException("after", "this is not a valid page cursor.");
         IEnumerable<int> partitions = query.Grain.Length > 0
             ? [connection.Keys.PartitionFor(query.Grain)] : Enumerable.Range(0, connection.Keys.Count);
-        var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : Portion;
+        var portion = query.Grain.Length + query.Type.Length > 0 ? FilteredPortion : query.Most;
         var portions = await Task.WhenAll(
             partitions.Select(p => connection.Store.Conflicts.ListAsync(p, after, query.Since, query.Until, portion)));
         var (chosen, next) = ConflictSelection.Choose(portions, IsWanted, query.Most);

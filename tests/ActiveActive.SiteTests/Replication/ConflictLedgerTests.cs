@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using ActiveActive.Replication;
 
 namespace ActiveActive.Tests.Replication;
 
@@ -32,6 +33,26 @@ public sealed class ConflictLedgerTests
         await ReplicatedSites.UntilAsync("the lost note is shown in both sites", async () =>
             await Note(sites.A).Read() == a.Discarded.Value && await Note(sites.B).Read() == a.Discarded.Value);
         Assert.Equal(ConflictReplayFate.NotFound, await Ledger(sites.A).ReplayAsync(a.Grain, a.State, "0123"));
+    }
+
+    [Fact]
+    public async Task Page_OfConflictsInOnePartition_IsFull()
+    {
+        await using var sites = await ReplicatedSites.StartAsync();
+        await sites.A.KillHubAsync();
+        await sites.B.KillHubAsync();
+        var keys = Enumerable.Range(0, int.MaxValue).Select(i => $"{i}").Where(key => ReplicatedKeys.PartitionOf($"test.note/{key}") == 0);
+        foreach (var key in keys.Take(40))
+        {
+            await sites.A.Grains.GetGrain<INoteGrain>(key).Write("at a");
+            await sites.B.Grains.GetGrain<INoteGrain>(key).Write("at b");
+        }
+
+        await sites.A.StartHubAsync();
+        await sites.B.StartHubAsync();
+        await sites.UntilIdenticalAsync();
+
+        Assert.Equal(40, (await Ledger(sites.A).ListAsync(new ConflictQuery())).Items.Count);
     }
 
     [Fact]
