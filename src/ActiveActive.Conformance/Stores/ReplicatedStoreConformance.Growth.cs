@@ -25,6 +25,24 @@ public abstract partial class ReplicatedStoreConformance
         Assert.Equal(1_200, await new StoredGrain(store, NeighbourOf("busy")).CountAsync(0, 1_200));
     }
 
+    /// <summary>S5: a relay finds by the count that there are operations to send, and by their time which.</summary>
+    [Fact]
+    public async Task Operations_FromATimeOn_AreCountedWithWhatIsPendingAndListed()
+    {
+        await using var store = await ConnectAsync();
+        var grain = new StoredGrain(store, "sent");
+        await grain.CountAsync(0, 300);
+        grain.Now += TimeSpan.FromSeconds(1);
+        await grain.CountAsync(300, 1_200);
+        var record = await store.ReadAsync(grain.Key);
+        var since = grain.Now.ToUnixTimeMilliseconds();
+
+        var archived = await store.Operations.ListAsync(grain.Partition, grain.Key, record.Archived, since, default).ToListAsync();
+
+        Assert.Equal(1_500, (await store.ReadPendingAsync(grain.Key)).OperationCount);
+        Assert.Equal(1_200, SentOperations.Among([.. archived, .. record.Operations], record, since).DistinctBy(o => o.Operation).Count());
+    }
+
     [Fact]
     public async Task Operation_RepeatedFarBehindInOneQueue_IsAppliedOnce()
     {
@@ -162,7 +180,7 @@ public abstract partial class ReplicatedStoreConformance
     private async Task<long> ArchivedAsync(ReplicatedStore store, StoredGrain grain) =>
         Server.IsRedis ? await AskAsync(db => db.HashLengthAsync(Keys.Archive(grain.Partition)))
         : await store.Data.Operations
-            .ListAsync(grain.Partition, new Dictionary<UInt128, long> { [ArchivePage.DigestOf(grain.Key)] = long.MaxValue }, default)
+            .ListAsync(grain.Partition, new Dictionary<UInt128, long> { [ArchivePage.DigestOf(grain.Key)] = long.MaxValue }, 0, default)
             .Select(page => page.Operations.LongLength).SumAsync();
 
     private protected async Task<string[]> FieldsAsync(StoredGrain grain) =>

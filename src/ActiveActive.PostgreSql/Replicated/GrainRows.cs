@@ -16,13 +16,13 @@ internal static class GrainRows
 
     private const string State = $"{Version}, g.state, g.patches, {Patches}";
 
-    private const string Life = "g.life, g.last_dot, o.delta, o.from_dot, o.to_dot, o.since, o.shipped";
+    private const string Life = "g.life, g.last_dot, o.delta, o.from_dot, o.to_dot, o.since, o.shipped, g.operation_count";
 
     private const string Pending = $"{Version}, CASE WHEN o.delta = '' THEN g.state END, g.patches, "
         + $"CASE WHEN o.delta = '' THEN {Patches} END, {Life}";
 
     private const string All = $"""
-        {State}, {Life}, g.operation_count, g.archived_count, g.archived_newest, g.lost, g.conflict_count,
+        {State}, {Life}, g.archived_count, g.archived_newest, g.lost, g.conflict_count,
         ARRAY(SELECT (slot, at, content)::aa.slot_data FROM aa.grain_operation WHERE grain = g.id),
         ARRAY(SELECT (slot, 0, content)::aa.slot_data FROM aa.grain_conflict WHERE grain IN (g.id, -g.id) AND g.conflict_count > 0)
         """;
@@ -62,7 +62,8 @@ internal static class GrainRows
         };
         if (part >= GrainPart.State && !row.IsDBNull(5))
             record = Patched(record with { State = row.GetFieldValue<byte[]>(5) }, row.GetInt32(6), row.GetFieldValue<byte[][]>(7));
-        if (part >= GrainPart.Pending) record = WithPending(record with { Life = row.GetString(8) }, row);
+        if (part >= GrainPart.Pending)
+            record = WithPending(record with { Life = row.GetString(8), OperationCount = row.GetInt64(15) }, row);
         return part == GrainPart.All ? WithMemories(record, row) : record;
     }
 
@@ -95,7 +96,6 @@ internal static class GrainRows
 
     private static GrainRecord WithMemories(GrainRecord record, NpgsqlDataReader row) => record with
     {
-        OperationCount = row.GetInt64(15),
         Archived = new(row.GetInt64(16), row.GetInt64(17)),
         Lost = row.IsDBNull(18) ? null : LostOperations.Decode(row.GetString(18)),
         ConflictCount = row.GetInt64(19),

@@ -34,7 +34,7 @@ internal sealed class PostgresOperations(PostgresCalls store, IncarnationGuard g
     }
 
     public async IAsyncEnumerable<(UInt128 Grain, long Mark, OperationSlot[] Operations)> ListAsync(
-        int partition, IReadOnlyDictionary<UInt128, long> marks, [EnumeratorCancellation] CancellationToken cancellationToken)
+        int partition, IReadOnlyDictionary<UInt128, long> marks, long since, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var (grain, mark) in marks)
             for (UInt128 after = 0; await PageAsync(grain, mark, after).ConfigureAwait(false) is [.., var last] page;
@@ -42,8 +42,9 @@ internal sealed class PostgresOperations(PostgresCalls store, IncarnationGuard g
                 yield return (grain, mark, [.. page]);
 
         Task<List<OperationSlot>> PageAsync(UInt128 grain, long mark, UInt128 after) => store.ReadAsync(
-            "SELECT operation, fingerprint, at FROM aa.archive WHERE grain = $1 AND operation > $2 AND mark <= $3 ORDER BY 1 LIMIT $4",
-            [ToUuid(grain), ToUuid(after), mark, IOperationTable.PageSize], Read, cancellationToken);
+            "SELECT operation, fingerprint, at FROM aa.archive WHERE grain = $1 AND operation > $2 AND mark <= $3 AND at >= $4 "
+            + "ORDER BY 1 LIMIT $5",
+            [ToUuid(grain), ToUuid(after), mark, since, IOperationTable.PageSize], Read, cancellationToken);
     }
 
     public async Task ExpireArchiveAsync(int partition, long before, CancellationToken cancellationToken)

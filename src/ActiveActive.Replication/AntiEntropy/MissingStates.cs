@@ -11,7 +11,8 @@ namespace ActiveActive.Replication;
 /// local state is served. Thread-safe.
 /// </summary>
 internal sealed partial class MissingStates(
-    StoreConnection connection, ReplicationPeers peers, StopSignal stop, TimeProvider time, ILogger<MissingStates> logger)
+    StoreConnection connection, ReplicationPeers peers, OperationsVote vote, StopSignal stop, TimeProvider time,
+    ILogger<MissingStates> logger)
 {
     private const string ComesWithRequest = "aa.state";
     private const int MostAttempts = 3;
@@ -119,7 +120,8 @@ internal sealed partial class MissingStates(
             try
             {
                 var answer = new ArrayBufferWriter<byte>();
-                await link.CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, [state]), answer, Transfer, stop.Token);
+                var request = PullHandler.WriteRequest(partition, [state], vote.IsPassed);
+                await link.CallAsync(PullHandler.Name, request, answer, Transfer, stop.Token);
                 _failing.TryRemove(peer, out _);
                 return PullHandler.ReadAnswer(answer.WrittenMemory) is [var theirs] ? theirs : default;
             }

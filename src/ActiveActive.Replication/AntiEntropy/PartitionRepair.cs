@@ -14,7 +14,7 @@ namespace ActiveActive.Replication;
 internal sealed class PartitionRepair(
     RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected, StoreConnection connection,
     ReplicationPeers peers, DigestKeeper digestKeeper, BackgroundReads background, DamagedStates damaged, GrainMerger merger,
-    ReplicationMetrics metrics, IOptions<ReplicationOptions> options, TimeProvider time)
+    OperationsVote vote, OlderOperations older, ReplicationMetrics metrics, IOptions<ReplicationOptions> options, TimeProvider time)
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
 
@@ -159,7 +159,7 @@ internal sealed class PartitionRepair(
     /// <summary>Reads a grain. A damaged one is not sent; it is repaired when its turn to be fetched comes.</summary>
     private async Task<GrainRecord> ReadAsync(string grain, CancellationToken cancellationToken)
     {
-        var (record, isSound) = await connection.Store.Digests.ReadCheckedAsync(grain, cancellationToken);
+        var (record, isSound) = await connection.Store.Digests.ReadToSendAsync(grain, vote.IsPassed, cancellationToken);
         if (!isSound) _damaged[grain] = true;
         return isSound ? record : GrainRecord.None;
     }
@@ -186,11 +186,11 @@ internal sealed class PartitionRepair(
     {
         var records = await Task.WhenAll(grains.Select(grain => ReadAsync(grain, cancellationToken)));
         var taken = RepairMessage.Fitting(
-            grains.Zip(records), state => RepairMessage.BytesOf(state.First) + state.Second.State.Length, peers.PageBytes);
+            grains.Zip(records), state => RepairMessage.BytesOf(state.First) + RepairMessage.BytesOf(state.Second), peers.PageBytes);
         (string Grain, GrainRecord Record)[] held = [.. grains.Zip(records).Take(taken).Where(g => g.Second.Version > 0)];
-        var answers = held.Length == 0
-            ? [] : PushHandler.ReadAnswer(
-                await CallAsync(PushHandler.Name, PushHandler.WriteRequest(partition, _incarnation, held), cancellationToken));
+        var request = PushHandler.WriteRequest(partition, _incarnation, [.. held.Select(g => (g.Grain, EncodedDelta.Of(g.Record)))]);
+        var answers = held.Length == 0 ? [] : PushHandler.ReadAnswer(await CallAsync(PushHandler.Name, request, cancellationToken));
+        foreach (var (grain, record) in held) older.SendArchived(grain, record, peer);
         if (answers.Length != held.Length)
             throw new FormatException($"site {peer} answered {answers.Length} times about {held.Length} states.");
         var outcomes = new PushOutcome[taken];
@@ -233,7 +233,7 @@ internal sealed class PartitionRepair(
 
     private async Task<PullOutcome[]> FetchPageAsync(IReadOnlyList<string> grains, CancellationToken cancellationToken)
     {
-        var bytes = await CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, grains), cancellationToken);
+        var bytes = await CallAsync(PullHandler.Name, PullHandler.WriteRequest(partition, grains, vote.IsPassed), cancellationToken);
         var states = PullHandler.ReadAnswer(bytes);
         if (states.Length == 0 || states.Length > grains.Count)
             throw new FormatException($"site {peer} sent {states.Length} states for {grains.Count} grains.");
@@ -288,7 +288,8 @@ internal sealed class PartitionRepair(
 /// <summary>Creates each <see cref="PartitionRepair"/> with the budget that pays for it.</summary>
 internal sealed class PartitionRepairFactory(
     RepairPace repairPace, StoreConnection connection, ReplicationPeers peers, DigestKeeper digestKeeper, BackgroundReads background,
-    DamagedStates damaged, GrainMerger merger, ReplicationMetrics metrics, IOptions<ReplicationOptions> options, TimeProvider time)
+    DamagedStates damaged, GrainMerger merger, OperationsVote vote, OlderOperations older, ReplicationMetrics metrics,
+    IOptions<ReplicationOptions> options, TimeProvider time)
 {
     public PartitionRepair Create(int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected = null) =>
         Create(repairPace, partition, peer, scope, inspected);
@@ -297,6 +298,7 @@ internal sealed class PartitionRepairFactory(
     public PartitionRepair CreateScrub(int partition, SiteId peer, int bucket) =>
         Create(background.Pace, partition, peer, ComparisonScope.Lasting, [bucket]);
 
-    private PartitionRepair Create(RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected) =>
-        new(pace, partition, peer, scope, inspected, connection, peers, digestKeeper, background, damaged, merger, metrics, options, time);
+    private PartitionRepair Create(RepairPace pace, int partition, SiteId peer, ComparisonScope scope, IEnumerable<int>? inspected) => new(
+        pace, partition, peer, scope, inspected, connection, peers, digestKeeper, background, damaged, merger, vote, older, metrics,
+        options, time);
 }

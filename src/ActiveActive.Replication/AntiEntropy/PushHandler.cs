@@ -1,5 +1,4 @@
 using System.Buffers;
-using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
@@ -10,22 +9,24 @@ internal sealed class PushHandler(StoreConnection connection, DamagedStates dama
     public const string Name = "replication.push";
 
     public static byte[] WriteRequest(
-        int partition, string incarnation, IReadOnlyCollection<(string Grain, GrainRecord Record)> states) => RepairMessage.Write(writer =>
+        int partition, string incarnation, IReadOnlyCollection<(string Grain, EncodedDelta State)> states) => RepairMessage.Write(writer =>
     {
         writer.Write((byte)partition);
         writer.Write(incarnation);
         writer.WriteMany(states, state =>
         {
             writer.Write(ReplicatedKeys.ShortNameOf(state.Grain));
-            writer.Write7BitEncodedInt(Math.Max(1, state.Record.Schema));
-            writer.WriteBlock(state.Record.State.Span);
+            writer.Write7BitEncodedInt(state.State.Schema);
+            writer.WriteBlock(state.State.Bytes.Span);
         });
+        writer.WriteOperations(states.Select(state => state.State));
     });
 
     public static (int Partition, string Incarnation, (string Name, EncodedDelta State)[] States) ReadRequest(
         ReadOnlyMemory<byte> request) => RepairMessage.Read(request, reader =>
-        (reader.ReadPartition(), reader.ReadString(),
-            reader.ReadMany(3, static r => (r.ReadString(), new EncodedDelta(r.Read7BitEncodedInt(), r.ReadBlock())))));
+        (reader.ReadPartition(), reader.ReadString(), Array.ConvertAll(
+            reader.ReadMany(3, static r => (Name: r.ReadString(), State: new EncodedDelta(r.Read7BitEncodedInt(), r.ReadBlock()))),
+            read => (read.Name, reader.ReadOperations(read.State)))));
 
     public static byte[] WriteAnswer(
         IReadOnlyCollection<(MergeAnswer Answer, long Digest)> merged) => RepairMessage.Write(writer => writer.WriteMany(merged, answer =>

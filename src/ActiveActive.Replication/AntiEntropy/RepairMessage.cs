@@ -1,4 +1,5 @@
 using System.Text;
+using ActiveActive.Protocol.Replication;
 
 namespace ActiveActive.Replication;
 
@@ -57,6 +58,9 @@ internal static class RepairMessage
     /// <summary>What a grain takes in a message beside its state, at most.</summary>
     public static int BytesOf(string grain) => Encoding.UTF8.GetByteCount(grain) + EntryBytes;
 
+    /// <summary>What a state takes in a message, with its operations.</summary>
+    public static int BytesOf(GrainRecord record) => record.State.Length + (record.Operations.Count * OperationSlot.Bytes);
+
     /// <summary>How many of the leading items fit into some bytes: at least one, if there is any.</summary>
     public static int Fitting<T>(IEnumerable<T> items, Func<T, long> bytesOf, long mostBytes)
     {
@@ -79,6 +83,21 @@ internal static class RepairMessage
         writer.Write7BitEncodedInt(bytes.Length);
         writer.Write(bytes);
     }
+
+    /// <summary>Ends a message with the operations of its states. Without any, it ends as 0.3.0 expects.</summary>
+    public static void WriteOperations(this BinaryWriter writer, IEnumerable<EncodedDelta> states)
+    {
+        if (states.All(state => state.Operations.IsEmpty)) return;
+        foreach (var state in states) writer.WriteBlock(state.Operations.Span);
+    }
+
+    /// <summary>Gives the next state its operations.</summary>
+    public static EncodedDelta ReadOperations(this BinaryReader reader, EncodedDelta state) =>
+        !reader.HasMore() ? state
+        : reader.ReadBlock() is var block && SentOperations.IsWhole(block.Length) ? state with { Operations = block }
+        : throw new FormatException("an operation is cut off.");
+
+    public static bool HasMore(this BinaryReader reader) => reader.BaseStream.Position < reader.BaseStream.Length;
 
     public static int ReadPartition(this BinaryReader reader) => reader.ReadByte();
 }

@@ -24,7 +24,7 @@ internal static class ArchiveBackup
         IOperationTable store, int partition, Dictionary<UInt128, long> marks, IRecordWriter backup, CancellationToken cancellationToken)
     {
         if (marks.Count == 0) return;
-        await foreach (var (grain, mark, operations) in store.ListAsync(partition, marks, cancellationToken).ConfigureAwait(false))
+        await foreach (var (grain, mark, operations) in store.ListAsync(partition, marks, 0, cancellationToken).ConfigureAwait(false))
         {
             BackupField[] fields = [new("rl", LifeSet.Empty.Encode()), new(Field, Encode(grain, mark, operations))];
             await backup.WriteAsync(new BackupRecord(BackupPart.Replicated, partition, ReplicatedBackup.Lives, fields), cancellationToken)
@@ -47,18 +47,16 @@ internal static class ArchiveBackup
         var bytes = new byte[HeadBytes + (operations.Length * OperationSlot.Bytes)];
         BinaryPrimitives.WriteUInt128LittleEndian(bytes, grain);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(16), mark);
-        for (var i = 0; i < operations.Length; i++) operations[i].Encode().CopyTo(bytes, HeadBytes + (i * OperationSlot.Bytes));
+        SentOperations.Encode(operations).CopyTo(bytes, HeadBytes);
         return bytes;
     }
 
     /// <exception cref="BackupException">The bytes are not in this form.</exception>
     public static (UInt128 Grain, long Mark, OperationSlot[] Operations) Decode(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < HeadBytes || (bytes.Length - HeadBytes) % OperationSlot.Bytes != 0)
+        if (bytes.Length < HeadBytes || !SentOperations.IsWhole(bytes.Length - HeadBytes))
             throw new BackupException("a record of operation ids has an invalid length: its writer had a bug.");
-        var operations = new OperationSlot[(bytes.Length - HeadBytes) / OperationSlot.Bytes];
-        for (var i = 0; i < operations.Length; i++)
-            operations[i] = OperationSlot.Decode(0, bytes.Slice(HeadBytes + (i * OperationSlot.Bytes), OperationSlot.Bytes))!.Value;
+        var operations = SentOperations.Decode(bytes[HeadBytes..]);
         return (BinaryPrimitives.ReadUInt128LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), operations);
     }
 }

@@ -8,7 +8,8 @@ using ActiveActive.Protocol.Replication;
 namespace ActiveActive.Replication;
 
 /// <summary>
-/// The bytes of an event: format, key id, fields, delta, and an HMAC-SHA256 over all of them and the hub's name (X1). No type names (X2).
+/// The bytes of an event: format, key id, fields, delta, operations, and an HMAC-SHA256 over all of them and the hub's name (X1). No type
+/// names (X2).
 /// </summary>
 /// <remarks>Little endian; texts as UTF-8 with a 16-bit length. Thread-safe.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -49,7 +50,7 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         ArgumentNullException.ThrowIfNull(delta);
         var texts = Utf8.GetByteCount(delta.Origin.Value) + Utf8.GetByteCount(delta.Incarnation) + Utf8.GetByteCount(delta.Grain)
             + Utf8.GetByteCount(delta.State) + Utf8.GetByteCount(delta.Interval.Life);
-        var bytes = new byte[1 + 8 + texts + 5 * 2 + 5 * 8 + 3 * 4 + delta.Delta.Length + TagBytes];
+        var bytes = new byte[1 + 8 + texts + 5 * 2 + 5 * 8 + 3 * 4 + delta.Delta.Length + delta.Operations.Length + TagBytes];
         var at = bytes.AsSpan();
         at[0] = Format;
         var key = keys.Signing;
@@ -69,7 +70,8 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         Put(ref at, delta.Since);
         Put(ref at, delta.Delta.Length);
         delta.Delta.Span.CopyTo(at);
-        key.Sign(Utf8.GetBytes(hub), bytes.AsSpan(0, bytes.Length - TagBytes), bytes.AsSpan(bytes.Length - TagBytes));
+        delta.Operations.Span.CopyTo(at[delta.Delta.Length..]);
+        key.Sign(SignedName(hub, delta), bytes.AsSpan(0, bytes.Length - TagBytes), bytes.AsSpan(bytes.Length - TagBytes));
         return bytes;
     }
 
@@ -83,13 +85,24 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         if (bytes.Length < 1 + 8 + TagBytes || bytes.Length > Overhead + maxDeltaBytes || bytes.Span[0] != Format)
             return EnvelopeStatus.Malformed;
         var content = bytes.Span[..^TagBytes];
-        switch (keys.Verify(BinaryPrimitives.ReadUInt64LittleEndian(content[1..]), Utf8.GetBytes(hub), content, bytes.Span[^TagBytes..]))
+        var isParsed = TryParse(bytes[9..^TagBytes], out var parsed);
+        var keyId = BinaryPrimitives.ReadUInt64LittleEndian(content[1..]);
+        switch (keys.Verify(keyId, SignedName(hub, parsed), content, bytes.Span[^TagBytes..]))
         {
             case null: return EnvelopeStatus.UnknownKey;
             case false: return EnvelopeStatus.Forged;
-            default: return TryParse(bytes[9..^TagBytes], out delta) ? EnvelopeStatus.Read : EnvelopeStatus.Malformed;
+            default:
+                delta = parsed;
+                return isParsed ? EnvelopeStatus.Read : EnvelopeStatus.Malformed;
         }
     }
+
+    /// <summary>
+    /// An event with operations is signed under another name. After a rollback, 0.3.0 then refuses it and fetches the state, where it
+    /// would park it for an operator.
+    /// </summary>
+    private static byte[] SignedName(string hub, ShippedDelta? delta) =>
+        Utf8.GetBytes(delta is { Operations.IsEmpty: false } ? $"{hub}\n\noperations" : hub);
 
     private bool TryParse(ReadOnlyMemory<byte> content, out ShippedDelta? delta)
     {
@@ -100,7 +113,8 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
             || !Get(ref at, out long number) || !Get(ref at, out long after) || !Get(ref at, out string grain)
             || !Get(ref at, out string state)
             || !Get(ref at, out int schema) || !Get(ref at, out string life) || !Get(ref at, out long from) || !Get(ref at, out long to)
-            || !Get(ref at, out long since) || !Get(ref at, out int length) || length != at.Length)
+            || !Get(ref at, out long since) || !Get(ref at, out int length) || (uint)length > at.Length
+            || !SentOperations.IsWhole(at.Length - length))
             return false;
         if ((uint)partition >= Partitions || number < 0 || after < 0 || after > number || from < 0 || to < from
             || schema < 1) return false;
@@ -108,7 +122,8 @@ public sealed class EnvelopeCodec(EnvelopeKeys keys, int maxDeltaBytes)
         {
             Origin = site, Incarnation = incarnation, Partition = partition, Number = new ShipNumber(number, after), Grain = grain,
             State = state, Schema = schema,
-            Interval = new ShipInterval(life, from, to), Since = since, Delta = content[^length..],
+            Interval = new ShipInterval(life, from, to), Since = since, Delta = content[^at.Length..][..length],
+            Operations = content[^(at.Length - length)..],
         };
         return true;
     }

@@ -15,7 +15,7 @@ internal interface IClassFormats
 
 /// <summary>Finds out when every silo of every site reads format 2, and notes that in the site's store for good. Thread-safe.</summary>
 internal sealed partial class ClassFormats(
-    SiteFormatVote siteVote, StoreConnection connection, ReplicationPeers peers, SiteRegistry registry,
+    SiteVotes votes, StoreConnection connection, ReplicationPeers peers, SiteRegistry registry,
     IOptions<SiteLinkOptions> linkOptions, IOptions<ReplicationOptions> options, TimeProvider time, ILogger<ClassFormats> logger)
     : IClassFormats
 {
@@ -25,16 +25,14 @@ internal sealed partial class ClassFormats(
     /// <summary>The largest state that releases with format 1 decode.</summary>
     public const int EarlierReadableBytes = 1 << 20;
 
-    /// <summary>More than a message of the site link needs besides its state.</summary>
-    private const int LinkOverhead = 16 << 10;
+    /// <summary>More than a message of the site link needs besides its state, with a ring of operations.</summary>
+    private const int LinkOverhead = 48 << 10;
 
     private const int EarlierDefaultBytes = 512 << 10;
     private const string FormatNote = "format";
 
     /// <summary>Says that no earlier release has used this store.</summary>
     private const string NewNote = "new";
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource _asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClassFormat _format = ClassFormat.One;
@@ -57,7 +55,7 @@ internal sealed partial class ClassFormats(
 
     /// <summary>Waits a little for the first answers, so that a grain's first write does not use format 1 for nothing.</summary>
     public async Task WhenAskedAsync(CancellationToken cancellationToken) =>
-        await _asked.Task.WaitAsync(10 * Patience, time, cancellationToken)
+        await _asked.Task.WaitAsync(10 * SiteVotes.Patience, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>For a state that was too large in a silo's first moments: whether the first answers have lifted that limit.</summary>
@@ -93,9 +91,9 @@ internal sealed partial class ClassFormats(
     {
         try
         {
-            for (var isLogged = false; !_isSettled; await Task.Delay(_isSettled ? TimeSpan.Zero : Patience, time, stopping))
+            for (var isLogged = false; !_isSettled; await Task.Delay(_isSettled ? TimeSpan.Zero : SiteVotes.Patience, time, stopping))
             {
-                var answers = await AskAsync(stopping);
+                FormatVote[] answers = [.. await votes.AskAsync(ClassFormatHandler.Name, stopping), votes.Read(GrainProperty)];
                 _format = FormatVotes.Decide(answers, _isNew);
                 _asked.TrySetResult();
                 if (FormatVotes.AreUnanimous(answers)) _isSettled = await TryNoteAsync(stopping);
@@ -117,7 +115,7 @@ internal sealed partial class ClassFormats(
         if (!peers.All.Any()) return StateSizes.Any;
         var room = linkOptions.Value.MaxPayloadBytes - LinkOverhead;
         SizeLimit carried = peers.Link.IsEnabled
-            ? new(Math.Max(HubRoom.MostDelta, room), "raise SiteLink:MaxPayloadBytes in every site to the state's size plus 16 KiB")
+            ? new(Math.Max(HubRoom.MostDelta, room), "raise SiteLink:MaxPayloadBytes in every site to the state's size plus 48 KiB")
             : new(HubRoom.MostDelta, "turn on the site link (SiteLink:ListenUrl), which carries what is too large for the hub");
         return new StateSizes { Grown = carried, Carried = carried, HubBytes = HubRoom.MostDelta };
     }
@@ -133,37 +131,6 @@ internal sealed partial class ClassFormats(
             // Only where the way back is asked for. A vote may be open for a moment, and a refused merge is parked.
             Merged = options.Value.StateClassFormat < (int)ClassFormat.Two ? new(EarlierReadableBytes, Remedy) : SizeLimit.None,
         };
-    }
-
-    private async Task<FormatVote[]> AskAsync(CancellationToken stopping)
-    {
-        IEnumerable<SiteId> sites = peers.MembersAndConnected;
-        try
-        {
-            // A site that an operator has removed may never answer again.
-            sites = sites.Intersect(await registry.OthersAsync(stopping));
-        }
-        catch (ActiveActiveException)
-        {
-            // Then all are asked.
-        }
-
-        return [.. await Task.WhenAll(sites.Select(peer => AskAsync(peer, stopping))), siteVote.Read()];
-    }
-
-    private async Task<FormatVote> AskAsync(SiteId site, CancellationToken stopping)
-    {
-        try
-        {
-            var peer = peers.Link.GetPeer(site);
-            await peer.WaitForConnectionAsync(stopping).WaitAsync(Patience, time, stopping);
-            var answer = await peer.CallAsync(ClassFormatHandler.Name, ReadOnlyMemory<byte>.Empty, Patience, stopping);
-            return answer.Span is [<= (byte)FormatVote.Yes and var vote] ? (FormatVote)vote : FormatVote.Unknown;
-        }
-        catch (Exception error) when (error is ActiveActiveException or TimeoutException)
-        {
-            return error is SiteLinkException { Error: SiteLinkError.UnknownHandler } ? FormatVote.No : FormatVote.Unknown;
-        }
     }
 
     private async Task<bool> TryNoteAsync(CancellationToken stopping)
@@ -188,33 +155,14 @@ internal sealed partial class ClassFormats(
     private static partial void LogReleased(ILogger logger);
 }
 
-/// <summary>Whether all silos of this site allow format 2.</summary>
-internal sealed class SiteFormatVote(
-    IClusterManifestProvider cluster, IClusterMembershipService membership, ILocalSiloDetails silo, IOptions<ReplicationOptions> options)
-{
-    public FormatVote Read()
-    {
-        var manifests = cluster.Current.Silos;
-        var members = membership.CurrentSnapshot;
-        // A silo that is starting may not know the others yet.
-        if (members.GetSiloStatus(silo.SiloAddress) != SiloStatus.Active) return FormatVote.Unknown;
-        var votes = members.Members.Values
-            .Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.Joining) && !member.SiloAddress.Equals(silo.SiloAddress))
-            .Select(member => !manifests.TryGetValue(member.SiloAddress, out var manifest) ? FormatVote.Unknown
-                // A silo sets the property on all its grain types, or on none.
-                : manifest.Grains.Values.First().Properties.ContainsKey(ClassFormats.GrainProperty) ? FormatVote.Yes : FormatVote.No);
-        return votes.Append(options.Value.StateClassFormat >= (int)ClassFormat.Two ? FormatVote.Yes : FormatVote.No).Min();
-    }
-}
-
 /// <summary>Tells another site whether all silos here allow format 2: one byte, a <see cref="FormatVote"/>.</summary>
-internal sealed class ClassFormatHandler(SiteFormatVote siteVote) : ISiteLinkHandler
+internal sealed class ClassFormatHandler(SiteVotes votes) : ISiteLinkHandler
 {
     public const string Name = "replication.class-format-2";
 
     public ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        response.Write([(byte)siteVote.Read()]);
+        response.Write([(byte)votes.Read(ClassFormats.GrainProperty)]);
         return ValueTask.CompletedTask;
     }
 }

@@ -10,10 +10,10 @@ namespace ActiveActive.Replication;
 /// <summary>Merges another site's delta into an activation's state, and maps each kind of failure to an answer.</summary>
 internal static partial class RemoteMerges
 {
-    public static async Task<MergeAnswer> MergeAsync<T>(ReplicatedStateFacet<T> facet, int schema, ReadOnlyMemory<byte> delta)
+    public static async Task<MergeAnswer> MergeAsync<T>(ReplicatedStateFacet<T> facet, EncodedDelta delta)
         where T : class, IDotStore<T>
     {
-        if (!TryDecode(facet, schema, delta, out var decoded, out var refusal)) return refusal;
+        if (!TryDecode(facet, delta.Schema, delta.Bytes, out var decoded, out var refusal)) return refusal;
         try
         {
             await facet.Loader.LoadAsync();
@@ -36,11 +36,16 @@ internal static partial class RemoteMerges
         }
 
         Observe(facet, decoded);
-        var change = new AwaitedMerge<T>(decoded, facet.Loader);
         try
         {
-            facet.Enqueue(change);
-            return await change.Task == ChangeOutcome.Applied ? MergeAnswer.Applied : MergeAnswer.AlreadyApplied;
+            // All are queued before the first is awaited, so that no retry gets between them.
+            var outcomes = await Task.WhenAll(Array.ConvertAll(PortionsOf(delta, facet.Shared.Limits), operations =>
+            {
+                var change = new AwaitedMerge<T>(decoded, facet.Loader) { Operations = operations };
+                facet.Enqueue(change);
+                return change.Task;
+            }));
+            return outcomes[0] == ChangeOutcome.Applied ? MergeAnswer.Applied : MergeAnswer.AlreadyApplied;
         }
         catch (Exception error) when (error is StateTooLargeException or CausalGapException)
         {
@@ -54,6 +59,13 @@ internal static partial class RemoteMerges
             return MergeAnswer.MergeFailed;
         }
     }
+
+    /// <summary>
+    /// A delta's operations as the writes can take them; at least one portion. Each is merged with the delta, so that none is remembered
+    /// without its write.
+    /// </summary>
+    public static OperationSlot[][] PortionsOf(EncodedDelta delta, ReplicaLimits limits) =>
+        delta.Operations.IsEmpty ? [[]] : [.. SentOperations.Decode(delta.Operations.Span).Chunk(limits.OperationsPerMerge)];
 
     /// <summary>
     /// Shows the grain's clock what is about to be merged. A stamp that is too far ahead is merged all the same: it wins only over

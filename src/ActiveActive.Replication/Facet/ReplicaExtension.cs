@@ -1,3 +1,4 @@
+using ActiveActive.Protocol.Replication;
 using Orleans.Concurrency;
 
 namespace ActiveActive.Replication;
@@ -71,4 +72,17 @@ public interface IReplicaExtension : IGrainExtension
 /// <param name="Schema">Schema its bytes are in.</param>
 /// <param name="Bytes">The bytes.</param>
 [GenerateSerializer, Immutable, Alias("aa.EncodedDelta")]
-public readonly record struct EncodedDelta([property: Id(0)] int Schema, [property: Id(1)] ReadOnlyMemory<byte> Bytes);
+public readonly record struct EncodedDelta([property: Id(0)] int Schema, [property: Id(1)] ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>Operations whose writes it has, as <see cref="SentOperations.Encode"/> writes them.</summary>
+    [Id(2)]
+    internal ReadOnlyMemory<byte> Operations { get; init; }
+
+    internal static EncodedDelta Of(ShippedDelta shipped) => new(shipped.Schema, shipped.Delta) { Operations = shipped.Operations };
+
+    /// <summary>A stored state, with the operations that were read with it. Schema 0 if there is none.</summary>
+    internal static EncodedDelta Of(GrainRecord record) => new(record.Version == 0 ? 0 : Math.Max(1, record.Schema), record.State)
+    {
+        Operations = SentOperations.Encode(SentOperations.Of(record).Slots),
+    };
+}

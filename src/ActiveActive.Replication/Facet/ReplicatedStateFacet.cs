@@ -138,8 +138,7 @@ internal sealed partial class ReplicatedStateFacet<T>
         DataLimit.ReplicatedState.Report(_context, StoredBytes, Math.Min(_shared.Limits.MaxStateBytes, _replica.Sizes.Grown.Bytes));
         if (write.Ack != Ack.Local)
             await _shared.Acks.ConfirmAsync(
-                ApplyRequest.Write(_context.GrainId.ToString(), Name, new EncodedDelta(_schema, _replica.State.Encode())),
-                write.Ack, cancellationToken);
+                this, new EncodedDelta(_schema, _replica.State.Encode()), _replica.Operations, write.Ack, cancellationToken);
         return outcome == ChangeOutcome.Applied;
     }
 
@@ -148,8 +147,8 @@ internal sealed partial class ReplicatedStateFacet<T>
         if (incarnation is not null) await Loader.ExpectAsync(incarnation);
         // All are queued before the first is awaited, so that they become one write.
         return deltas is [var single]
-            ? [await RemoteMerges.MergeAsync(this, single.Schema, single.Bytes)]
-            : await Task.WhenAll(deltas.Select(d => RemoteMerges.MergeAsync(this, d.Schema, d.Bytes)));
+            ? [await RemoteMerges.MergeAsync(this, single)]
+            : await Task.WhenAll(deltas.Select(d => RemoteMerges.MergeAsync(this, d)));
     }
 
     public async Task<bool> RestoreAsync(int schema, ReadOnlyMemory<byte> replay)

@@ -100,7 +100,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             : await facet.Shared.Missing.FetchAsync(facet.Partition, facet.Key, record.Version > 0, incarnation);
         var known = Failure is null ? Shown : Causal<T>.Empty;
         Restored? restored = null;
-        if (isDamaged) (record, restored) = await RestoreAsync(record, known, missing);
+        if (isDamaged) (record, restored, missing) = await RestoreAsync(record, known, missing);
         var before = facet.Replica.State;
         Take(record, incarnation, retired);
         // It was merged without this activation.
@@ -142,7 +142,9 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             return;
         }
 
-        Complete(new Missing(decoded, this), known);
+        // Each is put before the one that was queued last.
+        foreach (var operations in RemoteMerges.PortionsOf(state, facet.Shared.Limits).Reverse())
+            Complete(new Missing(decoded, this) { Operations = operations }, known);
     }
 
     private void Complete(MergeChange<T> missing, Causal<T> known)
@@ -203,9 +205,9 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
     /// <param name="record">What is stored.</param>
     /// <param name="known">What this activation knew before it read.</param>
     /// <param name="came">What other sites are known to have already.</param>
-    /// <returns>The record without its damaged parts, and what to merge into it.</returns>
+    /// <returns>The record without its damaged parts, what to merge into it, and the other sites' copies.</returns>
     /// <exception cref="SiteUnavailableException">There is no other copy now.</exception>
-    private async Task<(GrainRecord Record, Restored Restored)> RestoreAsync(
+    private async Task<(GrainRecord Record, Restored Restored, IReadOnlyList<EncodedDelta> Theirs)> RestoreAsync(
         GrainRecord record, Causal<T> known, IReadOnlyList<EncodedDelta> came)
     {
         var isWhole = !known.IsEmpty && facet.Replica.Version == record.Version;
@@ -218,8 +220,8 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
         if (pending is not null) whole = whole.Merge(pending);
         if (!isWhole)
         {
-            var (theirs, silent) = came.Count > 0 ? (came, []) : await facet.Shared.Missing.FetchAllAsync(facet.Partition, facet.Key);
-            foreach (var state in theirs)
+            (came, var silent) = came.Count > 0 ? (came, []) : await facet.Shared.Missing.FetchAllAsync(facet.Partition, facet.Key);
+            foreach (var state in came)
             {
                 if (state.Schema > facet.Schema) throw new SchemaTooNewException(facet.Key, state.Schema, facet.Schema);
                 if (Decode(state.Schema, state.Bytes) is { } copy) (whole, isWhole) = (whole.Merge(copy), true);
@@ -243,7 +245,7 @@ internal sealed partial class StateLoader<T>(ReplicatedStateFacet<T> facet) wher
             LostSince = lost == 0 ? 0 : record.Since,
             Patches = StoredPatches.Closed(record.Patches.Count),
         };
-        return (rest, new Restored(whole, facet, lost));
+        return (rest, new Restored(whole, facet, lost), came);
     }
 
     private SiteUnavailableException Unreadable(IReadOnlyList<SiteId> silent)

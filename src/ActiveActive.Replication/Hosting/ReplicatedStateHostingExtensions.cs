@@ -44,6 +44,8 @@ public static class ReplicatedStateHostingExtensions
         services.AddSiteLinkHandler<UndeclaredStatesHandler>(UndeclaredStatesHandler.Name);
         services.AddSingleton<IGrainPropertiesProvider, ClassFormatProperty>();
         services.AddSiteLinkHandler<ClassFormatHandler>(ClassFormatHandler.Name);
+        services.AddSingleton<IGrainPropertiesProvider, OperationsVote.Property>();
+        services.AddSiteLinkHandler<OperationsVote>(OperationsVote.Name);
         builder.AddIncomingGrainCallFilter<RememberedStateFilter>();
         SiloStop.AddTo(services);
         services.AddSingleton<ReplicationRuntime>();
@@ -86,7 +88,8 @@ public static class ReplicatedStateHostingExtensions
         services.AddSingleton<RememberedStates>().AddSingleton<MemoryKeeper>().AddSingleton<LifeNumbers>();
         services.AddSingleton<BothSitesWarnings>().AddSingleton<MergeReporter>();
 
-        services.AddSingleton<StateKinds>().AddSingleton<UndeclaredStates>().AddSingleton<ClassFormats>().AddSingleton<SiteFormatVote>();
+        services.AddSingleton<StateKinds>().AddSingleton<UndeclaredStates>().AddSingleton<ClassFormats>().AddSingleton<SiteVotes>();
+        services.AddSingleton<OperationsVote>().AddSingleton<OlderOperations>();
         // Resolved late: the arbiter may be the application's own, and need the site link, whose handlers need the notes.
         services.AddSingleton(
             provider => ActivatorUtilities.CreateInstance<NoteKeeper>(provider, new Lazy<IDataNotes?>(provider.GetService<IDataNotes>)));

@@ -13,8 +13,9 @@ internal sealed partial class ReplicationRuntime(
     StoreConnection connection, ClassFormats formats, NoteKeeper noteKeeper, StateKinds kinds, SiteRegistry registry,
     PartitionAssignment assignment, RelayAgent relayAgent, ReplicationWatch watch, AntiEntropyAgent antiEntropy, MemoryKeeper keeper,
     RepairPace repairPace, CollectionPace collectionPace, BackgroundReads background, LifeNumbers lives, ReportReader reports,
-    ReplicationMetrics metrics, StopSignal stop, SiloStop siloStop, IServiceProvider services, IOptions<ReplicationOptions> options,
-    TimeProvider time, ILogger<ReplicationRuntime> logger) : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
+    OperationsVote vote, OlderOperations older, ReplicationMetrics metrics, StopSignal stop, SiloStop siloStop, IServiceProvider services,
+    IOptions<ReplicationOptions> options, TimeProvider time, ILogger<ReplicationRuntime> logger)
+    : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
 {
     private readonly List<StoreAuditor> _auditors = [];
     private Task[] _loops = [];
@@ -60,6 +61,7 @@ internal sealed partial class ReplicationRuntime(
         }
 
         await formats.ReadAsync(await store.ReadClassNotesAsync(cancellationToken), cancellationToken);
+        await vote.ReadAsync(cancellationToken);
         await noteKeeper.StartAsync(kinds, cancellationToken);
         await registry.RegisterConfiguredAsync(cancellationToken);
         if (store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, connection.Site, store.DurabilityName);
@@ -76,6 +78,7 @@ internal sealed partial class ReplicationRuntime(
             Task.Run(() => antiEntropy.RunAsync(stop.Token)),
             Task.Run(() => keeper.RunAsync(stop.Token)),
             Task.Run(() => Task.WhenAll(formats.RunAsync(stop.Token), noteKeeper.RunAsync(kinds, stop.Token))),
+            Task.Run(() => Task.WhenAll(vote.RunAsync(stop.Token), older.RunAsync(stop.Token))),
             Task.Run(() => Task.WhenAll(_auditors.Select(auditor => auditor.RunAsync(stop.Token)))),
         ];
         return Task.CompletedTask;

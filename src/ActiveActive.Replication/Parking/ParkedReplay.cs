@@ -55,7 +55,7 @@ internal sealed partial class ParkedReplay(
         if (status != EnvelopeStatus.Read) return (null, status.ToString(), Target(parked.Grain, parked.State));
         var target = Target(delta!.Grain, delta.State);
         if (delta.Origin != origin || delta.Partition != partition) return (null, "misplaced", target);
-        var answer = (await merger.MergeAsync(delta.Grain, delta.State, [new EncodedDelta(delta.Schema, delta.Delta)]))[0];
+        var answer = (await merger.MergeAsync(delta.Grain, delta.State, [EncodedDelta.Of(delta)]))[0];
         if (answer is MergeAnswer.Applied or MergeAnswer.AlreadyApplied) await NoteLateAsync(partition, delta);
         return (answer, answer.ToString(), target);
     }

@@ -1,36 +1,42 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using ActiveActive.Protocol.Replication;
 using ActiveActive.SiteLink;
 
 namespace ActiveActive.Replication;
 
-/// <summary>Wire format of a grain's state or delta on the site link: lengths and bytes, little endian.</summary>
+/// <summary>
+/// Wire format of a grain's state or delta on the site link: lengths and bytes, little endian, and
+/// then its operations, which 0.3.0 ignores.
+/// </summary>
 internal static class ApplyRequest
 {
     public static byte[] Write(string grain, string state, EncodedDelta delta)
     {
-        var bytes = new byte[12 + Encoding.UTF8.GetByteCount(grain) + Encoding.UTF8.GetByteCount(state) + 4 + delta.Bytes.Length];
+        var bytes = new byte[
+            12 + Encoding.UTF8.GetByteCount(grain) + Encoding.UTF8.GetByteCount(state) + 4 + delta.Bytes.Length + delta.Operations.Length];
         var at = bytes.AsSpan();
         Put(ref at, Encoding.UTF8.GetBytes(grain));
         Put(ref at, Encoding.UTF8.GetBytes(state));
         BinaryPrimitives.WriteInt32LittleEndian(at, delta.Schema);
         at = at[4..];
         Put(ref at, delta.Bytes.Span);
+        delta.Operations.Span.CopyTo(at);
         return bytes;
     }
 
-    /// <summary>Reads one and advances past it; false if the bytes are invalid.</summary>
-    public static bool TryRead(ref ReadOnlyMemory<byte> at, out string grain, out string state, out EncodedDelta delta)
+    /// <summary>False if the bytes are invalid.</summary>
+    public static bool TryRead(ReadOnlyMemory<byte> at, out string grain, out string state, out EncodedDelta delta)
     {
         (grain, state, delta) = ("", "", default);
         if (!TryTake(ref at, out var grainBytes) || !TryTake(ref at, out var stateBytes) || at.Length < 4) return false;
         var schema = BinaryPrimitives.ReadInt32LittleEndian(at.Span);
         at = at[4..];
-        if (!TryTake(ref at, out var content)) return false;
+        if (!TryTake(ref at, out var content) || !SentOperations.IsWhole(at.Length)) return false;
         (grain, state) = (Encoding.UTF8.GetString(grainBytes.Span), Encoding.UTF8.GetString(stateBytes.Span));
         // The link reuses its buffers, so copy what outlives the call.
-        delta = new EncodedDelta(schema, content.ToArray());
+        delta = new EncodedDelta(schema, content.ToArray()) { Operations = at.ToArray() };
         return true;
     }
 
@@ -63,8 +69,7 @@ internal sealed class ApplyHandler(GrainMerger merger) : ISiteLinkHandler
 
     public async ValueTask HandleAsync(SiteLinkRequest request, IBufferWriter<byte> response, CancellationToken cancellationToken)
     {
-        var bytes = request.Payload;
-        if (!ApplyRequest.TryRead(ref bytes, out var grain, out var state, out var delta))
+        if (!ApplyRequest.TryRead(request.Payload, out var grain, out var state, out var delta))
             throw new InvalidRequestException("request", "the request is not a valid delta.");
         var answers = await merger.MergeAsync(grain, state, [delta], isWhole: true);
         response.GetSpan(1)[0] = (byte)answers[0];

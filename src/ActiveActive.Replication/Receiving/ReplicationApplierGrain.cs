@@ -184,8 +184,7 @@ internal sealed partial class ReplicationApplierGrain(
     {
         _elsewhere = Math.Clamp(
             _elsewhere + (directory.Find(target.Grain, target.State) is null ? 1 : -1), -Clearly, Clearly);
-        var answers = await merger.MergeAsync(
-            target.Grain, target.State, [.. items.Select(i => new EncodedDelta(i.Delta.Schema, i.Delta.Delta))]);
+        var answers = await merger.MergeAsync(target.Grain, target.State, [.. items.Select(i => EncodedDelta.Of(i.Delta))]);
         var now = time.GetUtcNow();
         for (var i = 0; i < answers.Length; i++)
         {

@@ -86,7 +86,7 @@ internal sealed class PartitionTransfer(ConnectedStore store, SiteLayout layout,
             foreach (var grain in page) grains[ArchivePage.DigestOf(grain)] = long.MaxValue;
         }
 
-        await foreach (var (grain, mark, operations) in _from.Data.Operations.ListAsync(partition, grains, cancellationToken)
+        await foreach (var (grain, mark, operations) in _from.Data.Operations.ListAsync(partition, grains, 0, cancellationToken)
             .ConfigureAwait(false))
             Require(await _to.Data.Operations.ArchiveAsync(partition, incarnation, grain, mark, operations).ConfigureAwait(false));
     }

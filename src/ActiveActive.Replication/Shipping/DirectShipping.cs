@@ -9,8 +9,8 @@ namespace ActiveActive.Replication;
 /// outbox until every other site has merged it. One per silo. Thread-safe.
 /// </summary>
 internal sealed partial class DirectShipping(
-    StoreConnection connection, ReplicationPeers peers, DamagedStates damaged, SiteRegistry registry, TimeProvider time, ILogger logger,
-    CancellationToken ended) : IDisposable
+    StoreConnection connection, ReplicationPeers peers, DamagedStates damaged, SiteRegistry registry, OperationsVote vote,
+    OlderOperations older, TimeProvider time, ILogger logger, CancellationToken ended) : IDisposable
 {
     private const int StatesAtOnce = 4;
 
@@ -75,9 +75,11 @@ internal sealed partial class DirectShipping(
 
         if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != connection.Store.IncarnationOf(partition))
             throw new InvalidOperationException("the grain or its store has begun a new life meanwhile.");
-        var request = PushHandler.WriteRequest(partition, incarnation, [(grain, record)]);
+        var state = EncodedDelta.Of(vote.IsPassed ? record : record with { OperationCount = 0 });
+        var request = PushHandler.WriteRequest(partition, incarnation, [(grain, state)]);
         var answer = PushHandler.ReadAnswer(await peers.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
             .Single().Answer;
+        older.SendArchived(grain, record, site, record.Since);
         return answer <= MergeAnswer.AlreadyApplied ? null : $"site {site} answered {answer}. "
             + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");
     }

@@ -15,7 +15,8 @@ namespace ActiveActive.Replication;
 internal sealed partial class PartitionRelay(
     int partition, Action wakeLane, WakeSignal recordSignal, DirectShipping direct, PartitionSweep sweep, StoreConnection connection,
     ReplicationPeers peers, DamagedStates damaged, ReplicaDirectory directory, SignedEvents events, ReplicationMetrics metrics,
-    ShippedTotals totals, StopSignal stop, IOptions<ReplicationOptions> options, TimeProvider time, ILogger logger) : IDisposable
+    OperationsVote vote, OlderOperations older, ShippedTotals totals, StopSignal stop, IOptions<ReplicationOptions> options,
+    TimeProvider time, ILogger logger) : IDisposable
 {
     private const int NumberBlock = 1_000;
 
@@ -171,7 +172,7 @@ internal sealed partial class PartitionRelay(
             // Otherwise it was marked again by a write that shipped with the previous one.
             else if (replica is null || !IsInHub(grain))
                 (elsewhere ??= []).Add(
-                    (grain, connection.Store.ReadRenewedAsync(partition, grain, connection.Store.ReadPendingAsync, cancellationToken)));
+                    (grain, connection.Store.ReadRenewedAsync(partition, grain, ReadPendingAsync, cancellationToken)));
         }
 
         if (elsewhere is null) return shipment;
@@ -182,9 +183,7 @@ internal sealed partial class PartitionRelay(
             if (IsInHub(grain, record.Life, record.To)) continue;
             if (IsDamaged(grain, record)) continue;
             if (record.Delta.IsEmpty) shipment.Idle.Add((grain, record.Life, record.Shipped));
-            else Add(shipment, grain, record.Schema,
-                new PendingShipment(record.Life, new PendingDelta(record.Delta, record.From, record.To, SinceOf(grain, record))),
-                directory.Find(grain), room);
+            else Add(shipment, grain, record.Schema, PendingOf(grain, record), directory.Find(grain), room);
         }
 
         return shipment;
@@ -292,6 +291,20 @@ internal sealed partial class PartitionRelay(
         if (isShipped || _owned) Mark(grain);
     }
 
+    private async Task<GrainRecord> ReadPendingAsync(string grain, CancellationToken cancellationToken)
+    {
+        var record = await connection.Store.ReadPendingAsync(grain, cancellationToken);
+        // One read for both, or the ring could name a write that the delta lacks.
+        return record is { OperationCount: > 0, Operations: [], Delta.IsEmpty: false }
+            ? await connection.Store.ReadAsync(grain, cancellationToken) : record;
+    }
+
+    private PendingShipment PendingOf(string grain, GrainRecord record) =>
+        new(record.Life, new PendingDelta(record.Delta, record.From, record.To, SinceOf(grain, record)))
+        {
+            Operations = SentOperations.Of(record, record.Since),
+        };
+
     private long SinceOf(string grain, GrainRecord record)
     {
         var lastSweep = time.GetUtcNow() - options.Value.SweepPeriod;
@@ -316,7 +329,10 @@ internal sealed partial class PartitionRelay(
             return;
         }
 
-        if (shipment.Events.Count > 0 && shipment.Bytes + pending.Delta.Delta.Length > room)
+        var operations = !vote.IsPassed ? SentOperations.None
+            : pending.Operations.Newest((HubRoom.MostDelta - pending.Delta.Delta.Length) / OperationSlot.Bytes);
+        var encoded = SentOperations.Encode(operations.Slots);
+        if (shipment.Events.Count > 0 && shipment.Bytes + pending.Delta.Delta.Length + encoded.Length > room)
         {
             shipment.Later.Add(key);
             return;
@@ -339,7 +355,7 @@ internal sealed partial class PartitionRelay(
                 Origin = peers.OwnSite, Incarnation = _incarnation, Partition = partition, Number = number, Grain = grain, State = state,
                 Schema = Math.Max(1, schema),
                 Interval = new ShipInterval(pending.Life, pending.Delta.From, pending.Delta.To), Since = pending.Delta.Since,
-                Delta = pending.Delta.Delta,
+                Delta = pending.Delta.Delta, Operations = encoded,
             }, peers.HubName(peers.OwnSite));
         }
         catch (ArgumentException error)
@@ -357,6 +373,8 @@ internal sealed partial class PartitionRelay(
             return;
         }
 
+        if (operations.LeftOutSince is { } since)
+            foreach (var site in peers.Members) older.Send(key, site, since);
         replica?.OnShipping(pending.Life, pending.Delta.To);
         shipment.Events.Add(bytes);
         shipment.Bytes += bytes.Length;

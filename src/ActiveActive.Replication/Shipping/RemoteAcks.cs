@@ -9,15 +9,21 @@ namespace ActiveActive.Replication;
 internal sealed class RemoteAcks(ReplicationPeers peers, IOptions<ReplicationOptions> options, TimeProvider time)
 {
     /// <summary>Waits until all other sites have it, or with <see cref="Ack.AnyRemote"/> one.</summary>
-    /// <param name="request">An <see cref="ApplyRequest"/>.</param>
+    /// <param name="replica">Whose state it is. This runs on its grain's scheduler.</param>
+    /// <param name="state">The whole state.</param>
+    /// <param name="operations">The operations that it has; null if none.</param>
     /// <param name="ack">Whom to wait for.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="RemoteAcknowledgementException">They did not confirm in time.</exception>
-    public async Task ConfirmAsync(byte[] request, Ack ack, CancellationToken cancellationToken)
+    public async Task ConfirmAsync(
+        IReplica replica, EncodedDelta state, OperationMemory? operations, Ack ack, CancellationToken cancellationToken)
     {
+        var count = operations?.Count ?? 0;
+        var unconfirmed = SentOperations.Encode(operations?.Unconfirmed(time.GetUtcNow()) ?? []);
+        var request = ApplyRequest.Write(replica.Grain, replica.Name, state with { Operations = unconfirmed });
         Task[] asked = [.. peers.Members.Select(peer => ConfirmAsync(peer, request, cancellationToken))];
         var all = Task.WhenAll(asked);
-        if (ack == Ack.AnyRemote)
+        if (ack == Ack.AnyRemote && asked.Length > 1)
         {
             all.Ignore();
             await foreach (var answered in Task.WhenEach(asked))
@@ -25,6 +31,7 @@ internal sealed class RemoteAcks(ReplicationPeers peers, IOptions<ReplicationOpt
         }
 
         await all;
+        operations?.Confirmed = Math.Max(operations.Confirmed, count);
     }
 
     private async Task ConfirmAsync(SiteId peer, byte[] request, CancellationToken cancellationToken)

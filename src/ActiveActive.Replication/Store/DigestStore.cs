@@ -156,6 +156,24 @@ internal sealed class DigestStore(ConnectedStore store)
         }
     }
 
+    /// <summary>As <see cref="ReadCheckedAsync"/>; if wanted with the operations, unless the grain's other fields are damaged.</summary>
+    public async Task<(GrainRecord Record, bool IsSound)> ReadToSendAsync(
+        string grain, bool withOperations, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (withOperations && await store.ReadAsync(grain, GrainPart.All, cancellationToken).ConfigureAwait(false) is var all)
+                return (all, GrainHash.IsSound(grain, all));
+        }
+        catch (StoreException error) when (error.InnerException is FormatException)
+        {
+            // The state itself may be intact.
+        }
+
+        var (record, isSound) = await ReadCheckedAsync(grain, cancellationToken).ConfigureAwait(false);
+        return (record with { OperationCount = 0 }, isSound);
+    }
+
     /// <summary>
     /// Resets the metadata in a grain's hash: version, life and pending delta, which becomes the whole state. Does nothing if
     /// somebody else has written the grain since.

@@ -20,6 +20,18 @@ internal sealed class OperationStore(ConnectedStore store)
             return [.. found.Concat(earlier).OrderByDescending(slot => slot.At).DistinctBy(slot => slot.Operation)];
         }, PartitionNeed.Nothing);
 
+    /// <summary>What a grain had archived when it reached a mark. It may leave out what was applied before a time.</summary>
+    public IAsyncEnumerable<OperationSlot> ListAsync(
+        int partition, string grain, ArchiveMark mark, long since, CancellationToken cancellationToken)
+    {
+        var route = store.RouteOf(partition);
+        var marks = new Dictionary<UInt128, long> { [ArchivePage.DigestOf(grain)] = mark.Count };
+        StoreShard[] shards = route.Phase == MovePhase.Filling ? [store[route.From], store.ShardOf(partition)] : [store.ShardOf(partition)];
+        return shards.ToAsyncEnumerable()
+            .SelectMany(shard => shard.Data.Operations.ListAsync(partition, marks, since, cancellationToken))
+            .SelectMany(page => page.Operations.AsEnumerable());
+    }
+
     /// <summary>Copies durable operations of a grain to the archive; false if the incarnation has ended.</summary>
     public async Task<bool> ArchiveAsync(int partition, string incarnation, UInt128 grain, long mark, IEnumerable<OperationSlot> operations)
     {

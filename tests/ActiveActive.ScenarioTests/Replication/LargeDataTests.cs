@@ -128,7 +128,8 @@ public sealed class LargeDataTests
         foreach (var site in new[] { sites.A, sites.B }) await PlantAsync(site, Crowd[..3], state);
 
         var answer = await Part<ReplicationPeers>(sites.B).Link.GetPeer(sites.A.Id).CallAsync(
-            PullHandler.Name, PullHandler.WriteRequest(Partition, [.. Crowd[..3].Select(key => KeyOf(sites.A, key))]),
+            PullHandler.Name,
+            PullHandler.WriteRequest(Partition, [.. Crowd[..3].Select(key => KeyOf(sites.A, key))], wantsOperations: false),
             TimeSpan.FromMinutes(1), Token);
 
         Assert.True(PullHandler.ReadAnswer(answer).Single().Bytes.Span.SequenceEqual(state));

@@ -34,6 +34,26 @@ public sealed class EventFormatTests
         }
     }
 
+    /// <summary>S5.</summary>
+    [Fact]
+    public void Operations_InAnEventAndOverTheSiteLink()
+    {
+        var codec = new EnvelopeCodec(new EnvelopeKeys([.. Enumerable.Range(0, EnvelopeKeys.MinBytes).Select(i => (byte)i)]), 1024);
+        var operation = new OperationSlot(0, 7, 8, 9);
+        var shipped = Delta with { Operations = operation.Encode() };
+
+        Capture.Holds(
+            "envelope-operations", EnvelopeCodec.Format, codec.Write(shipped, "replication"),
+            bytes => codec.TryRead(bytes, "replication", out var read) == EnvelopeStatus.Read ? Parts(EncodedDelta.Of(read!)) : default,
+            ("delta", operation));
+        Capture.Holds(
+            "apply-request-operations", 1, ApplyRequest.Write("cart/1", "cart", EncodedDelta.Of(shipped)),
+            bytes => ApplyRequest.TryRead(bytes, out _, out _, out var read) ? Parts(read) : default, ("delta", operation));
+
+        static (string, OperationSlot) Parts(EncodedDelta delta) =>
+            (Encoding.UTF8.GetString(delta.Bytes.Span), SentOperations.Decode(delta.Operations.Span).Single());
+    }
+
     /// <summary>O7. An earlier release verifies the hub's name alone.</summary>
     [Fact]
     public void Event_OfAnotherInstallation_IsRefusedOnceNoEarlierReleaseRuns()
@@ -77,8 +97,7 @@ public sealed class EventFormatTests
         "apply-request", 1, ApplyRequest.Write("cart/1", "cart", new EncodedDelta(2, "delta"u8.ToArray())),
         bytes =>
         {
-            ReadOnlyMemory<byte> at = bytes;
-            return ApplyRequest.TryRead(ref at, out var grain, out var state, out var delta) && at.IsEmpty
+            return ApplyRequest.TryRead(bytes, out var grain, out var state, out var delta) && delta.Operations.IsEmpty
                 ? $"{grain} {state} {delta.Schema} {Encoding.UTF8.GetString(delta.Bytes.Span)}" : "none";
         },
         "cart/1 cart 2 delta");

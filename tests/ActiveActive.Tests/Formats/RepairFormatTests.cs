@@ -13,7 +13,8 @@ public sealed class RepairFormatTests
     private static readonly ReplicatedKeys Keys = new("shop");
     private static readonly string Cart = Keys.Grain("cart/1", "cart").ToString();
     private static readonly int Partition = ReplicatedKeys.PartitionOf("cart/1");
-    private static readonly GrainRecord Record = new() { Version = 3, Schema = 2, State = "state"u8.ToArray() };
+    private static readonly EncodedDelta State = new(2, "state"u8.ToArray());
+    private static readonly EncodedDelta WithOperation = State with { Operations = new OperationSlot(0, 7, 8, 9).Encode() };
 
     [Fact]
     public void BucketsAsked() => Capture.Holds(
@@ -51,20 +52,33 @@ public sealed class RepairFormatTests
         }, $"5: 1 300; {new MarkedGrain(Cart, 9)}");
 
     [Fact]
-    public void StatesAsked() => Capture.Holds("repair-pull-request", 1, PullHandler.WriteRequest(Partition, [Cart]), bytes =>
+    public void StatesAsked() => Capture.Holds(
+        "repair-pull-request", 1, PullHandler.WriteRequest(Partition, [Cart], wantsOperations: false), ReadPull,
+        $"{Partition} {Cart} False");
+
+    [Fact]
+    public void StatesWithOperations()
     {
-        var (partition, grains) = PullHandler.ReadRequest(bytes);
-        return $"{partition} {Keys.FromShortName(partition, grains.Single())}";
-    }, $"{Partition} {Cart}");
+        var operation = new OperationSlot(0, 7, 8, 9);
+        Capture.Holds(
+            "repair-pull-request-operations", 1, PullHandler.WriteRequest(Partition, [Cart], wantsOperations: true), ReadPull,
+            $"{Partition} {Cart} True");
+        Capture.Holds(
+            "repair-pull-answer-operations", 1, PullHandler.WriteAnswer([State, WithOperation]),
+            bytes => SentOperations.Decode(PullHandler.ReadAnswer(bytes)[1].Operations.Span).Single(), operation);
+        Capture.Holds(
+            "repair-push-request-operations", 1, PushHandler.WriteRequest(Partition, "a0", [(Cart, WithOperation), (Cart, State)]),
+            bytes => SentOperations.Decode(PushHandler.ReadRequest(bytes).States[0].State.Operations.Span).Single(), operation);
+    }
 
     [Fact]
     public void StatesAnswered() => Capture.Holds(
-        "repair-pull-answer", 1, PullHandler.WriteAnswer([Record, GrainRecord.None]),
+        "repair-pull-answer", 1, PullHandler.WriteAnswer([State, EncodedDelta.Of(GrainRecord.None)]),
         bytes => string.Join(", ", PullHandler.ReadAnswer(bytes).Select(Show)), "2 state, 0 ");
 
     [Fact]
     public void StatesSent() => Capture.Holds(
-        "repair-push-request", 1, PushHandler.WriteRequest(Partition, "a0", [(Cart, Record)]), bytes =>
+        "repair-push-request", 1, PushHandler.WriteRequest(Partition, "a0", [(Cart, State)]), bytes =>
         {
             var (partition, incarnation, states) = PushHandler.ReadRequest(bytes);
             return $"{partition} {incarnation} {Keys.FromShortName(partition, states.Single().Name)} {Show(states.Single().State)}";
@@ -132,4 +146,10 @@ public sealed class RepairFormatTests
         [new GrainLife(SiteId.Parse("a"), "a0", 1), new GrainLife(SiteId.Parse("b"), "b0", 300)]);
 
     private static string Show(EncodedDelta state) => $"{state.Schema} {System.Text.Encoding.UTF8.GetString(state.Bytes.Span)}";
+
+    private static string ReadPull(byte[] bytes)
+    {
+        var (partition, grains, wantsOperations) = PullHandler.ReadRequest(bytes);
+        return $"{partition} {Keys.FromShortName(partition, grains.Single())} {wantsOperations}";
+    }
 }

@@ -81,10 +81,10 @@ internal static class ReplicatedTargets
         Message("retired-page-request", b => RetiredPageHandler.ReadRequest(b),
             r => RetiredPageHandler.WriteRequest(r.Partition, r.After, r.Intervals)),
         Message("repair-pull-request", b => PullHandler.ReadRequest(b),
-            r => PullHandler.WriteRequest(r.Partition, [.. r.Grains.Select(name => Keys.FromShortName(0, name))])),
-        Message("repair-pull-answer", b => PullHandler.ReadAnswer(b), a => PullHandler.WriteAnswer([.. a.Select(Stored)])),
+            r => PullHandler.WriteRequest(r.Partition, [.. r.Grains.Select(name => Keys.FromShortName(0, name))], r.WantsOperations)),
+        Message("repair-pull-answer", b => PullHandler.ReadAnswer(b), a => PullHandler.WriteAnswer(a)),
         Message("repair-push-request", b => PushHandler.ReadRequest(b), r => PushHandler.WriteRequest(
-            r.Partition, r.Incarnation, [.. r.States.Select(s => (Keys.FromShortName(0, s.Name), Stored(s.State)))])),
+            r.Partition, r.Incarnation, [.. r.States.Select(s => (Keys.FromShortName(0, s.Name), s.State))])),
         Message("repair-push-answer", b => PushHandler.ReadAnswer(b), a => PushHandler.WriteAnswer(a)),
         Message("tombstones-request", b => TombstonesHandler.ReadRequest(b),
             r => TombstonesHandler.WriteRequest(r.Partition, r.Until, r.Skip)),
@@ -103,9 +103,7 @@ internal static class ReplicatedTargets
         Codec(name, samples, decode, encode, typeof(CrdtFormatException)) with { IsCanonical = true };
 
     private static FuzzTarget Message<T>(string format, Func<byte[], T> decode, Func<T, byte[]> encode) =>
-        Codec(format, SamplesOf(format), decode, encode, Invalid);
-
-    private static GrainRecord Stored(EncodedDelta state) => new() { Version = 1, Schema = state.Schema, State = state.Bytes };
+        Codec(format, [.. SamplesOf(format), .. SamplesOf($"{format}-operations")], decode, encode, Invalid);
 
     private static byte[] Sign(byte[] content)
     {
@@ -115,7 +113,7 @@ internal static class ReplicatedTargets
     }
 
     private static Tuple<string, string, EncodedDelta>? ReadApply(ReadOnlyMemory<byte> bytes) =>
-        ApplyRequest.TryRead(ref bytes, out var grain, out var state, out var delta) ? new(grain, state, delta) : null;
+        ApplyRequest.TryRead(bytes, out var grain, out var state, out var delta) ? new(grain, state, delta) : null;
 
     private static byte[] PatchedHash()
     {

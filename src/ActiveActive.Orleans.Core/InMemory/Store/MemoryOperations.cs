@@ -25,11 +25,11 @@ internal sealed class MemoryOperations(ReplicatedCalls store) : IOperationTable
         });
 
     public async IAsyncEnumerable<(UInt128 Grain, long Mark, OperationSlot[] Operations)> ListAsync(
-        int partition, IReadOnlyDictionary<UInt128, long> marks, [EnumeratorCancellation] CancellationToken cancellationToken)
+        int partition, IReadOnlyDictionary<UInt128, long> marks, long since, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var pages =
             from row in await store.ListAsync(tables => tables.Partitions[partition].Archive, cancellationToken).ConfigureAwait(false)
-            where row.Value.Mark <= marks.GetValueOrDefault(row.Key.Grain, long.MinValue)
+            where row.Value.Mark <= marks.GetValueOrDefault(row.Key.Grain, long.MinValue) && row.Value.Slot.At >= since
             group row.Value.Slot by row.Key.Grain into grain
             from page in grain.Chunk(ArchivePage.MostOperations)
             select (grain.Key, marks[grain.Key], page);

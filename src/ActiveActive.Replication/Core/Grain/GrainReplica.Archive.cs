@@ -8,6 +8,9 @@ public sealed partial class GrainReplica<T>
     /// <summary>What was looked up since the last read or write, with the fingerprint of each that the archive has.</summary>
     private Dictionary<UInt128, ulong?>? _lookedUp;
 
+    /// <summary>The durable operations; null if there are none. Each read makes a new one.</summary>
+    internal OperationMemory? Operations => _operations;
+
     /// <summary>The archive's answer to a <see cref="ReplicaStepKind.LookUp"/>.</summary>
     /// <param name="found">Those of the step's operations that it has, expired or not.</param>
     /// <param name="now">Wall time now.</param>
@@ -57,6 +60,18 @@ public sealed partial class GrainReplica<T>
         if (_lookedUp?.GetValueOrDefault(operation) is not { } archived) return false;
         fingerprint = archived;
         return true;
+    }
+
+    private OperationMemory EnsureOperations() => _operations ??= new OperationMemory([], 0, default, _limits.RingSlots);
+
+    /// <summary>Puts another site's operations into the write that has their changes. The archive may get one twice, at no harm.</summary>
+    private void Remember(Batch batch, OperationSlot[] theirs, DateTimeOffset now)
+    {
+        // No grain is created just for that.
+        if (batch.State.Context.IsEmpty) return;
+        foreach (var slot in theirs)
+            if (slot.At > 0 && !OperationMemory.HasExpired(slot.At, now) && !TryFind(batch, slot.Operation, now, out _))
+                batch.Operations.Add(EnsureOperations().Place(batch.Operations.Count, slot, now));
     }
 
     private void TakeOperations(GrainRecord record)

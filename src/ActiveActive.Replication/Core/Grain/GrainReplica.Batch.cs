@@ -102,7 +102,7 @@ public sealed partial class GrainReplica<T>
         {
             // A change that ends a life or the grain gets a write of its own.
             var isLast = change is BurialChange<T> or ForgettingChange<T>;
-            if ((isLast && batch.Changes.Count > 0) || MustLookUp(change, now) || batch.Operations.Count == _limits.RingSlots) break;
+            if ((isLast && batch.Changes.Count > 0) || MustLookUp(change, now) || !HasRoom(batch, change)) break;
             queue.Dequeue();
             if (TryAnswer(change, now)) continue;
             try
@@ -110,7 +110,7 @@ public sealed partial class GrainReplica<T>
                 batch.Changes.Add(new Made(change, change switch
                 {
                     LocalChange<T> local => Mutate(batch, local, now),
-                    MergeChange<T> merge => Merge(batch, merge),
+                    MergeChange<T> merge => Merge(batch, merge, now),
                     BurialChange<T> burial => Bury(batch, burial, now),
                     ForgettingChange<T> forgetting => Forget(batch, forgetting),
                     _ => throw new InvalidOperationException($"{change.GetType()} is not a replica change."),
@@ -134,6 +134,9 @@ public sealed partial class GrainReplica<T>
         return batch;
     }
 
+    private bool HasRoom(Batch batch, ReplicaChange<T> change) => change is MergeChange<T> { Operations.Length: > 0 and var count }
+        ? batch.Operations.Count + count <= _limits.OperationsPerMerge : batch.Operations.Count < _limits.RingSlots;
+
     private ChangeOutcome Mutate(Batch batch, LocalChange<T> change, DateTimeOffset now)
     {
         if (change.Operation is { } operation && TryFind(batch, operation, now, out var fingerprint))
@@ -149,8 +152,11 @@ public sealed partial class GrainReplica<T>
         // Remember no-ops too: an earlier attempt may still be in flight and find something to change later. But no grain is created just
         // for that.
         if (change.Operation is { } applied && !mutation.State.Context.IsEmpty)
-            batch.Operations.Add((_operations ??= new OperationMemory([], 0, default, _limits.RingSlots))
-                .Place(batch.Operations.Count, applied, change.Fingerprint, now));
+        {
+            batch.Operations.Add(EnsureOperations().Place(batch.Operations.Count, applied, change.Fingerprint, now));
+            (batch.OwnOperations ??= []).Add(batch.Operations[^1]);
+        }
+
         if (mutation.Delta.IsEmpty) return ChangeOutcome.Applied;
         foreach (var conflict in mutation.Findings?.Conflicts ?? []) FindingsOf(batch).Add(conflict);
         batch.State = mutation.State;
@@ -162,17 +168,22 @@ public sealed partial class GrainReplica<T>
     /// Duplicates are recognized only by changing nothing (G4). Having seen every dot of a delta is not enough: a dot may have been seen
     /// because a later delta replaced it, while its own removals have not arrived.
     /// </summary>
-    private ChangeOutcome Merge(Batch batch, MergeChange<T> change)
+    private ChangeOutcome Merge(Batch batch, MergeChange<T> change, DateTimeOffset now)
     {
         var delta = Living(batch, change.Delta);
         var merged = batch.State.Merge(delta);
-        if (batch.State.Context.Covers(delta.Context)
-            && (ReferenceEquals(merged.Value, batch.State.Value) || merged.Encode().AsSpan().SequenceEqual(batch.State.Encode())))
-            return ChangeOutcome.AlreadyApplied;
-        merged.Compare(batch.State, delta, FindingsOf(batch));
-        batch.State = merged;
-        batch.HasMerge = true;
-        return ChangeOutcome.Applied;
+        var isDuplicate = batch.State.Context.Covers(delta.Context)
+            && (ReferenceEquals(merged.Value, batch.State.Value) || merged.Encode().AsSpan().SequenceEqual(batch.State.Encode()));
+        if (!isDuplicate)
+        {
+            merged.Compare(batch.State, delta, FindingsOf(batch));
+            batch.State = merged;
+            batch.HasMerge = true;
+        }
+
+        // Also of a duplicate: its writes may have come first without them.
+        Remember(batch, change.Operations, now);
+        return isDuplicate ? ChangeOutcome.AlreadyApplied : ChangeOutcome.Applied;
     }
 
     private MergeFindings FindingsOf(Batch batch) =>
@@ -240,15 +251,17 @@ public sealed partial class GrainReplica<T>
     private PendingDelta? AddPending(Batch batch, byte[] state, long last, long now)
     {
         var before = _pending;
+        var operations = batch.OwnOperations is { } own ? new SentOperations([.. own]) : SentOperations.None;
         try
         {
-            if (batch.Delta is { } delta) batch.Pending = before.Add(delta, last, now, _underWay);
+            if (batch.Delta is { } delta) batch.Pending = before.Add(delta, operations, last, now, _underWay);
             return batch.Pending.ToPending(batch.State, state);
         }
         catch (CausalGapException)
         {
             // The deltas have too many gaps together. The state covers them all.
-            batch.Pending = PendingParts<T>.Of(before.Shipped, batch.State, last, before.Since ?? now);
+            batch.Pending = PendingParts<T>.Of(
+                before.Shipped, batch.State, before.Operations.FollowedBy(operations), last, before.Since ?? now);
             return batch.Pending.ToPending(batch.State, state);
         }
     }
@@ -320,6 +333,7 @@ public sealed partial class GrainReplica<T>
     {
         public List<Made> Changes { get; } = [];
         public List<OperationSlot> Operations { get; } = [];
+        public List<OperationSlot>? OwnOperations { get; set; }
         public required Causal<T> State { get; set; }
         public required PendingParts<T> Pending { get; set; }
         public Causal<T>? Delta { get; set; }

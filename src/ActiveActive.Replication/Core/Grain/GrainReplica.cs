@@ -345,14 +345,18 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
         _isLifeOver = life is { } own && (long)state.Context.Highest(own) < record.To;
         SeeWhetherLifeIsOver();
         _underWay = 0;
-        _pending = PendingParts<T>.Of(record.Shipped, delta, record.To, record.Since);
+        TakeOperations(record);
+        var unsent = delta is null ? SentOperations.None : SentOperations.Of(record with { Lost = _operations?.Lost }, record.Since);
+        _pending = PendingParts<T>.Of(record.Shipped, delta, unsent, record.To, record.Since);
         _isPendingOlder = isOlder && delta is not null;
         // It is shipped under this code's schema, so it must be encoded in that schema.
         _shipment = delta is null ? null : new Outgoing(
             record.Life, new PendingDelta(isOlder ? delta.Encode() : record.Delta, record.From, record.To, record.Since),
-            isOlder ? null : _pending);
+            isOlder ? null : _pending)
+        {
+            Operations = unsent,
+        };
         _stored = PatchBase.Of(record.State, record.Patches);
-        TakeOperations(record);
         _conflicts = record.ConflictCount == 0 ? null : new ConflictMemory(_key, record.Conflicts, record.ConflictCount);
         _clock = new HybridLogicalClock(_limits.MaxClockAhead, state.Value.LatestStamp);
         IsLoaded = true;
@@ -379,7 +383,7 @@ public sealed partial class GrainReplica<T> where T : class, IDotStore<T>
             _isPendingOlder = false;
             // This write includes what was shipped while it was in flight; the store keeps that until the next write.
             _pending = batch.Pending.WithShipped(Math.Max(shipped, _pending.Shipped));
-            _shipment = _pending.IsEmpty ? null : new Outgoing(batch.Write.Life, written, _pending);
+            _shipment = _pending.IsEmpty ? null : new Outgoing(batch.Write.Life, written, _pending) { Operations = _pending.Operations };
         }
 
         End(batch.Ends);

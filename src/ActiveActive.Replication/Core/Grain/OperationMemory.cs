@@ -7,8 +7,8 @@ using System.Text;
 namespace ActiveActive.Protocol.Replication;
 
 /// <summary>
-/// The operations a grain recently applied at this site, which makes retries idempotent here. A ring of slots, each a field of the grain's
-/// hash, so remembering one always writes one field. Not replicated: the same operation sent to two sites applies twice.
+/// The operations whose writes a grain's state has, from this site or another, which makes retries idempotent. A ring of slots, each a
+/// field of the grain's hash, so remembering one always writes one field.
 /// </summary>
 /// <remarks>Keeps the newest <see cref="Capacity"/>, for at most <see cref="Retention"/>. Before the ring overwrites one that has not
 /// expired, it is copied to the store's archive, where it is looked up on demand. Not thread-safe.</remarks>
@@ -56,6 +56,9 @@ public sealed class OperationMemory
     /// <summary>The same, until a write has put it on record; null otherwise.</summary>
     internal LostOperations? Unrecorded { get; set; }
 
+    /// <summary>The <see cref="Count"/> up to which every other site has confirmed them.</summary>
+    internal long Confirmed { get; set; }
+
     /// <summary>How many operations were ever remembered.</summary>
     public long Count { get; private set; }
 
@@ -85,6 +88,18 @@ public sealed class OperationMemory
     public OperationSlot Place(int ahead, UInt128 operation, ulong fingerprint, DateTimeOffset now) =>
         new((int)((Count + ahead) % _slots), operation, fingerprint, Lost.FirstOutside(now.ToUnixTimeMilliseconds()));
 
+    /// <summary>The same for an operation of another site, which keeps its age.</summary>
+    /// <remarks>It is never older than what it overwrites: a ring that has expired stands for an archive that has.</remarks>
+    internal OperationSlot Place(int ahead, OperationSlot theirs, DateTimeOffset now)
+    {
+        var overwritten = Between(Count + ahead, Count + ahead + 1, now).FirstOrDefault().At;
+        var at = Math.Max(overwritten, Math.Min(theirs.At, now.ToUnixTimeMilliseconds()));
+        return Place(ahead, theirs.Operation, theirs.Fingerprint, DateTimeOffset.FromUnixTimeMilliseconds(at));
+    }
+
+    /// <summary>What the ring has beyond <see cref="Confirmed"/>, oldest first.</summary>
+    internal OperationSlot[] Unconfirmed(DateTimeOffset now) => [.. Between(Math.Max(Confirmed, Count - _slots), Count, now)];
+
     /// <summary>Remembers what was stored.</summary>
     public void Keep(IReadOnlyList<OperationSlot> stored)
     {
@@ -109,17 +124,19 @@ public sealed class OperationMemory
         var (first, overwritten) = (Math.Max(Archived.Count, Count - _slots), Count + added - _slots);
         if (added == 0 || overwritten <= Math.Max(0, first)) return null;
         var end = Math.Min(Count, overwritten + (_slots / 10));
-        var (evicted, newest) = (new List<OperationSlot>((int)(end - first)), Archived.Newest);
+        OperationSlot[] evicted = [.. Between(first, end, now)];
+        return new Eviction(evicted, new ArchiveMark(end, evicted.Select(slot => Math.Max(1, slot.At)).Append(Archived.Newest).Max()));
+    }
+
+    /// <summary>What has not expired in the slots for these counts.</summary>
+    private IEnumerable<OperationSlot> Between(long first, long end, DateTimeOffset now)
+    {
         for (var next = first; next < end; next++)
         {
             var place = (int)(next % _slots);
-            if (place >= _ring.Length || !_byId!.TryGetValue(_ring[place], out var slot) || slot.Slot != place || HasExpired(slot.At, now))
-                continue;
-            evicted.Add(slot);
-            newest = Math.Max(newest, Math.Max(1, slot.At));
+            if (place < _ring.Length && _byId!.TryGetValue(_ring[place], out var slot) && slot.Slot == place && !HasExpired(slot.At, now))
+                yield return slot;
         }
-
-        return new Eviction(evicted, new ArchiveMark(end, newest));
     }
 
     private void Put(OperationSlot slot)

@@ -69,6 +69,9 @@ public abstract class MergeChange<T>(Causal<T> delta) : ReplicaChange<T> where T
 {
     /// <summary>The delta.</summary>
     public Causal<T> Delta => delta;
+
+    /// <summary>Operations whose writes the delta has: at most <see cref="ReplicaLimits.OperationsPerMerge"/>.</summary>
+    internal OperationSlot[] Operations { get; init; } = [];
 }
 
 /// <summary>What a <see cref="GrainReplica{T}"/> asks its host to do next.</summary>

@@ -28,6 +28,9 @@ public sealed record ReplicaLimits
     /// <summary>Slots in the ring of operations; constant for the life of the data. Default and maximum 1,000.</summary>
     internal int RingSlots { get; init; } = OperationMemory.Capacity;
 
+    /// <summary>How many operations of another site one write remembers. A server limits the fields that a script can write.</summary>
+    internal int OperationsPerMerge => Math.Min(RingSlots, 200);
+
     /// <summary>Maximum changes per write. Default 256.</summary>
     public int MaxChangesPerWrite { get; init; } = 256;
 

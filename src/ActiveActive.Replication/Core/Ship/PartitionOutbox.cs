@@ -189,4 +189,7 @@ public sealed record ShippedDelta
 
     /// <summary>The encoded delta.</summary>
     public required ReadOnlyMemory<byte> Delta { get; init; }
+
+    /// <summary>The operations that made it, as <see cref="SentOperations.Encode"/> writes them.</summary>
+    internal ReadOnlyMemory<byte> Operations { get; init; }
 }

@@ -41,7 +41,7 @@ public enum GrainPart
     /// <summary>Those, the schema and the state.</summary>
     State,
 
-    /// <summary>Version, schema, life and the pending delta; the state too if it is that delta.</summary>
+    /// <summary>Version, schema, life, the count of operations and the pending delta; the state too if it is that delta.</summary>
     Pending,
     All,
 }

@@ -19,9 +19,9 @@ public interface IOperationTable
     /// <summary>Adds at most <see cref="ArchivePage.MostOperations"/>, perhaps again, with the grain's mark after them.</summary>
     Task<bool> ArchiveAsync(int partition, string incarnation, UInt128 grain, long mark, OperationSlot[] operations);
 
-    /// <summary>What some grains had archived when they reached their marks.</summary>
+    /// <summary>What some grains had archived when they reached their marks. It may leave out what was applied before a time.</summary>
     IAsyncEnumerable<(UInt128 Grain, long Mark, OperationSlot[] Operations)> ListAsync(
-        int partition, IReadOnlyDictionary<UInt128, long> marks, CancellationToken cancellationToken);
+        int partition, IReadOnlyDictionary<UInt128, long> marks, long since, CancellationToken cancellationToken);
 
     /// <summary>Removes from a partition's archive what was applied before a time.</summary>
     Task ExpireArchiveAsync(int partition, long before, CancellationToken cancellationToken);

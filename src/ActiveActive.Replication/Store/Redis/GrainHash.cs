@@ -28,7 +28,7 @@ internal static class GrainHash
     private const char IsState = '=';
     private const char IsDelta = '+';
 
-    public static readonly RedisValue[] PendingFields = ["v", "p", "d", "l", "h", PatchFields.Head];
+    public static readonly RedisValue[] PendingFields = ["v", "p", "d", "l", "h", PatchFields.Head, "on"];
     public static readonly RedisValue[] StateFields = ["v", "s"];
 
     /// <summary>The fields of a grain that has no life here: nothing is pending, and nothing was shipped.</summary>
@@ -152,7 +152,7 @@ internal static class GrainHash
     public static GrainRecord? ReadPending(RedisValue[] fields) =>
         fields[0].IsNull ? Array.TrueForAll(fields, f => f.IsNull) ? GrainRecord.None : throw Damaged("v", RedisValue.Null)
         : ShipsState(fields[1]) || PatchFields.WithSchema(WithVersion(GrainRecord.None, fields[0]), fields[5]) is not { } record ? null
-        : WithPending(record with { Life = (string?)fields[3] ?? "" }, fields[1], fields[2], fields[4]);
+        : WithPending(record with { Life = (string?)fields[3] ?? "", OperationCount = Count(fields[6]) }, fields[1], fields[2], fields[4]);
 
     /// <summary>Reads <see cref="StateFields"/>, which are not enough if <see cref="PatchFields.MayBeIn"/> the result.</summary>
     public static GrainRecord ReadState(RedisValue[] fields) =>

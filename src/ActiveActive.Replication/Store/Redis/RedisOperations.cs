@@ -44,13 +44,13 @@ internal sealed class RedisOperations(PartitionedStore store) : IOperationTable
     }
 
     public async IAsyncEnumerable<(UInt128 Grain, long Mark, OperationSlot[] Operations)> ListAsync(
-        int partition, IReadOnlyDictionary<UInt128, long> marks, [EnumeratorCancellation] CancellationToken cancellationToken)
+        int partition, IReadOnlyDictionary<UInt128, long> marks, long since, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         IReadOnlyList<string> texts = [];
         do
         {
-            texts = await store.Redis.ReadRangeAsync(
-                store.Keys.ArchivePages(partition), texts.Count == 0 ? "" : texts[^1], PagesListedAtOnce, null, cancellationToken)
+            var after = texts.Count == 0 ? ArchivePage.Start(since) : texts[^1];
+            texts = await store.Redis.ReadRangeAsync(store.Keys.ArchivePages(partition), after, PagesListedAtOnce, null, cancellationToken)
                 .ConfigureAwait(false);
             ArchivePage[] pages =
                 [.. texts.Select(ArchivePage.Decode).OfType<ArchivePage>().Where(page => page.Mark <= marks.GetValueOrDefault(page.Grain))];
