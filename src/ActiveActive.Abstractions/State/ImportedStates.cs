@@ -61,6 +61,9 @@ internal interface IImportedState
 /// <summary>Reads grains' previous state from Orleans' own storage.</summary>
 internal interface IFormerStates
 {
+    /// <summary>Whether strong state refuses rows that differ between the sites. If not, any site's is as good.</summary>
+    bool ComparesSites { get; }
+
     /// <summary>The sites that may have data, by id. It changes when a site is added: read it once for an import.</summary>
     IReadOnlyList<SiteId> Sites { get; }
 

@@ -25,6 +25,9 @@ internal sealed class FormerStates(
         [.. services.GetService<ISiteList>().PastAndPresent(Link.Peers.Select(peer => peer.Site)).Append(Link.Site).Order()];
 
     /// <inheritdoc/>
+    public bool ComparesSites => grains.Options.Import != SharingImport.OwnSite;
+
+    /// <inheritdoc/>
     public bool WereExported => services.GetService<ISiloContext>()?.Export.HasBegun == true;
 
     /// <inheritdoc/>

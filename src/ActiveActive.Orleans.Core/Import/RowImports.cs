@@ -42,9 +42,7 @@ internal sealed class RowImports(SiteProviders providers, ProviderReader reader,
         var (group, cell) = (Engine.GroupOf(state.Grain), StateRecord.CellOf(state.Grain, state.Name));
         var records = GroupRecordsGrain.Of(Grains, group, Engine.Groups);
         if (!(await records.ReadAsync(cell)).Bytes.IsEmpty) return;
-        // Of two sites' rows the owner's counts, as when the grain imports.
-        if (Engine.Locator.Locate(group).Holder?.Site is { } owner && owner != Engine.Site)
-            row = await shared.ReadAsync<T>(owner, state) ?? row;
+        await shared.RequireEqualElsewhereAsync(state, row);
         await records.SeedAsync(cell, providers.FormsOf(state).Encode(row.State));
     }
 

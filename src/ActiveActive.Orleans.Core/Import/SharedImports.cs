@@ -44,19 +44,36 @@ internal sealed class SharedImports(
         return false;
     }
 
-    /// <summary>What the first site has that has anything; null if none does.</summary>
+    /// <summary>What the sites have; null if none has anything.</summary>
     /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    /// <exception cref="StateUnreadableException">Their rows differ.</exception>
     public async Task<IGrainState<T>?> ReadAsync<T>(FormerState state)
     {
-        foreach (var site in Sites)
-            if (await ReadAsync<T>(site, state) is { } found) return found;
-        return null;
+        var rows = await ReadEachAsync<T>(state);
+        RequireEqual(state, rows);
+        return rows.FirstOrDefault().Row;
+    }
+
+    /// <summary>The row of each site that has one.</summary>
+    /// <exception cref="SiteUnavailableException">It is not known now whether any has.</exception>
+    public Task<List<(SiteId Site, IGrainState<T> Row)>> ReadEachAsync<T>(FormerState state) =>
+        FormerRows.ReadAsync(Sites, site => ReadAsync<T>(site, state));
+
+    /// <summary>Compares a row of this site with the others'. No caller waits for it, so it needs every answer.</summary>
+    /// <inheritdoc cref="ReadAsync{T}(FormerState)"/>
+    public async Task RequireEqualElsewhereAsync<T>(FormerState state, IGrainState<T> own)
+    {
+        foreach (var site in Sites.Skip(1))
+            if (await ReadAsync<T>(site, state) is { } theirs) RequireEqual(state, [(Link.Site, own), (site, theirs)]);
     }
 
     /// <summary>What one site has; null if nothing, or only what this site has too.</summary>
     /// <exception cref="SiteUnavailableException">That is not known now.</exception>
     public async Task<IGrainState<T>?> ReadAsync<T>(SiteId site, FormerState state) =>
         await IsAskedAsync(site, state) ? await databases.ReadAsync(site, state, asked => AskAsync<T>(site, asked)) : null;
+
+    private void RequireEqual<T>(FormerState state, List<(SiteId Site, IGrainState<T> Row)> rows) => FormerRows.RequireEqual(
+        rows.ConvertAll(one => (one.Site, one.Row.State)), row => providers.FormsOf(state).Encode(row), state.Name, state.Grain);
 
     private async ValueTask<bool> IsAskedAsync(SiteId site, FormerState state)
     {

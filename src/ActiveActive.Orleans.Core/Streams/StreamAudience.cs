@@ -8,7 +8,7 @@ namespace ActiveActive.Silo.Streams;
 /// <summary>Finds the subscribers that a shared stream has not been told of, and decides where each is called. Thread-safe.</summary>
 internal sealed class StreamAudience(
     SharedGrains grains, SiloSettings settings, OrleansStreams orleans, SiteProviders providers, ProviderReader reader,
-    IFormerStorage former, IGroupOwnership ownership, IServiceProvider services, ISiteList? sites = null)
+    SharedImports former, IGroupOwnership ownership, IServiceProvider services, ISiteList? sites = null)
 {
     private static readonly MethodInfo Read =
         typeof(StreamAudience).GetMethod(nameof(ReadAsync), BindingFlags.Instance | BindingFlags.NonPublic)!;
@@ -70,8 +70,10 @@ internal sealed class StreamAudience(
         var state = new FormerState(
             providers.SubscriptionsOf(provider.Name), SiteProviders.Subscriptions,
             GrainId.Create(StandInGrains.Rendezvous, stream.ToString()));
-        return await (Task<object?>)Read.MakeGenericMethod(StreamInternals.RendezvousState).Invoke(this, [state])! is { } found
-            ? InEachSite(OrleansStreams.ConsumersIn(found).Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
+        var rows = await (Task<object[]>)Read.MakeGenericMethod(StreamInternals.RendezvousState).Invoke(this, [state])!;
+        var found = rows.SelectMany(OrleansStreams.ConsumersIn).DistinctBy(one => one.SubscriptionId);
+        return rows.Length > 0
+            ? InEachSite(found.Where(one => one.Stream == stream && !one.IsFaulted && !one.Consumer.IsClient()))
             : grains.Options.Import == SharingImport.AnySite && providers.IsDatabase(state.Provider) ? [] : null;
     }
 
@@ -86,7 +88,7 @@ internal sealed class StreamAudience(
     ];
 
     /// <summary>No command imports subscriptions, so <see cref="SharingImport.None"/> cannot mean that they are all here.</summary>
-    private async Task<object?> ReadAsync<T>(FormerState state) where T : class => (await (grains.Options.Import == SharingImport.None
-        ? reader.ReadAsync<T>(providers.DurableOf(state.Provider), state)
-        : former.ReadAsync<T>(state.Provider, state.Name, state.Grain)))?.State;
+    private async Task<object[]> ReadAsync<T>(FormerState state) where T : class => grains.Options.Import != SharingImport.None
+        ? [.. (await former.ReadEachAsync<T>(state)).Select(one => one.Row.State).OfType<T>()]
+        : await reader.ReadAsync<T>(providers.DurableOf(state.Provider), state) is { State: { } own } ? [own] : [];
 }

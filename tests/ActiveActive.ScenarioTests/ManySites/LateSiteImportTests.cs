@@ -117,6 +117,8 @@ public sealed class LateSiteImportTests
     {
         public IReadOnlyList<SiteId> Sites => former.Sites;
 
+        public bool ComparesSites => former.ComparesSites;
+
         public bool WereExported => former.WereExported;
 
         public async Task<T?> ReadAsync<T>(SiteId site, IImportedState from, GrainId grain, bool withShared) where T : class

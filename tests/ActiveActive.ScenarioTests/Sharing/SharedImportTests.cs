@@ -22,14 +22,14 @@ public sealed class SharedImportTests
     {
         await using var sites = await StartAsync();
         var generic = sites.B.Grains.GetGrain<IInherits<int>>("x");
-        _a["page", Id<Declared>("both")] = new Page { Count = 1 };
+        _a["page", Id<Declared>("both")] = new Page { Count = 5 };
         _b["page", Id<Declared>("both")] = _b["page", Id<Declared>("x")] = _b["page", Id<PageWorker>("x")] = new Page { Count = 5 };
         _b["state", generic.GetGrainId()] = 7;
         _b["loose", Id<MakesLoose>("x")] = new Loose { Anything = "kept" };
         _b["purse", Id<Paying>("x")] =
             new TransactionalStateRecord<Pouch> { CommittedState = new() { Coins = 3 }, CommittedSequenceId = 1 };
 
-        Assert.Equal("2", await IncrementAsync<Declared>(sites.B, "both"));
+        Assert.Equal("6", await IncrementAsync<Declared>(sites.B, "both"));
         Assert.Equal("6", await IncrementAsync<Declared>(sites.B, "x"));
         Assert.Equal("6", await IncrementAsync<PageWorker>(sites.A, "x"));
         Assert.Equal(7, await generic.SwapAsync(8));
@@ -42,6 +42,20 @@ public sealed class SharedImportTests
         Assert.Equal("kept", await sites.B.Grains.Script<MakesLoose>("x").ReadAsync(g => g.Loose.State.Anything));
         var refusal = await Assert.ThrowsAsync<SiteUnavailableException>(() => IncrementAsync<Declared>(sites.B, "new"));
         Assert.Contains("Sharing:Import", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task State_WhoseOldRowsDiffer_IsRefusedUntilOneIsCorrected()
+    {
+        await using var sites = await StartAsync();
+        _a["page", Id<Declared>("x")] = new Page { Count = 1 };
+        _b["page", Id<Declared>("x")] = new Page { Count = 5 };
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => IncrementAsync<Declared>(sites.B, "x"));
+        _a["page", Id<Declared>("x")] = new Page { Count = 5 };
+
+        Assert.Contains("the old rows of sites a and b differ in Page.<Count>", $"{refusal}", StringComparison.Ordinal);
+        Assert.Equal("6", await IncrementAsync<Declared>(sites.B, "x"));
     }
 
     [Theory, InlineData("OwnSite", "6"), InlineData("None", "1")]

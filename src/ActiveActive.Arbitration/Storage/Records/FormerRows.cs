@@ -1,0 +1,45 @@
+namespace ActiveActive.Arbitration;
+
+/// <summary>The rows that the sites' old databases have for one strong state, of which only one can go on (S37).</summary>
+internal static class FormerRows
+{
+    /// <summary>Asks each site in turn. Once there is a row, the grain does not need a site that is lost.</summary>
+    /// <exception cref="SiteUnavailableException">It is not known now whether there is any.</exception>
+    public static async Task<List<(SiteId Site, T Row)>> ReadAsync<T>(IEnumerable<SiteId> sites, Func<SiteId, Task<T?>> read)
+        where T : class
+    {
+        List<(SiteId Site, T Row)> rows = [];
+        foreach (var site in sites)
+        {
+            try
+            {
+                if (await read(site) is { } row) rows.Add((site, row));
+            }
+            catch (SiteUnavailableException) when (rows.Count > 0)
+            {
+                // The row that is known counts.
+            }
+        }
+
+        return rows;
+    }
+
+    /// <summary>Refuses to choose between two rows that say different things.</summary>
+    /// <param name="rows">The states in them.</param>
+    /// <param name="encode">Their stored form. It may be encrypted anew each time, so it only shows that two are equal.</param>
+    /// <param name="state">The state's name.</param>
+    /// <param name="grain">Its grain.</param>
+    /// <exception cref="StateUnreadableException">They do.</exception>
+    public static void RequireEqual<T>(IReadOnlyList<(SiteId Site, T Row)> rows, Func<T, byte[]> encode, string state, GrainId grain)
+    {
+        foreach (var (site, row) in rows.Skip(1))
+        {
+            var first = rows[0];
+            if (encode(first.Row).AsSpan().SequenceEqual(encode(row))) continue;
+            if ((first.Row is null || row is null ? "being null" : ObjectGraphs.FindDifference(first.Row, row)) is { } member)
+                throw new StateUnreadableException(
+                    $"the state '{state}' of {grain} is not imported: the old rows of sites {first.Site} and {site} differ in {member}. "
+                    + "Correct or remove the wrong row. Or, once all others are imported, set Sharing:Import=OwnSite to take either.");
+        }
+    }
+}
