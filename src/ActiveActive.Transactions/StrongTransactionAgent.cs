@@ -123,11 +123,16 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         if (states.Length < attempt.Participants.Count)
         {
             var local = attempt.Participants.Keys.First(p => !Enlistment.IsStrong(p));
-            await AbortAsync(attempt);
+            // Orleans fails to abort a committer, which must not hide the reason.
+            await ((Task)AbortAsync(attempt)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            var (attribute, remedy) = local.IsPriorityManager()
+                ? ("TransactionCommitter", "Publish an event from the transaction, and call the service in its handler.")
+                : ("TransactionalState", $"Write [StrongState(\"{local.Name}\")] in its place.");
             throw new TransactionRefusedException(
                 TransactionRefusal.CannotTakePart,
-                $"[TransactionalState(\"{local.Name}\")] of {local.Reference.GrainId} belongs to one site, and cannot take part in a "
-                + $"transaction over strong state. Write [StrongState(\"{local.Name}\")] in its place.");
+                $"[{attribute}(\"{local.Name}\")] of {local.Reference.GrainId} belongs to one site, and cannot take part in a "
+                + $"transaction over strong state. {remedy}");
         }
 
         try

@@ -18,7 +18,9 @@ internal static class TransactionFailures
 
     /// <summary>A transient refusal, as the exception that Orleans programs retry on.</summary>
     public static OrleansTransactionTransientFailureException Transient(TransactionInfo attempt, ActiveActiveException refusal) =>
-        new(attempt.Id, refusal.Message, refusal);
+        refusal is TransactionRefusedException { Reason: TransactionRefusal.Contention }
+            ? new OrleansBrokenTransactionLockException(attempt.Id, refusal.Message, refusal)
+            : new OrleansTransactionTransientFailureException(attempt.Id, refusal.Message, refusal);
 
     /// <summary>Inside a transaction, rejects a state that cannot be locked or rolled back.</summary>
     /// <param name="kind">Its kind, as declared.</param>

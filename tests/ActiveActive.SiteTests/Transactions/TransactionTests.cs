@@ -181,7 +181,7 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
         var mixed = A.Grains.GetGrain<IMixed>(bank.KeyAt(A, "test.mixed"));
         await mixed.AddLater();
 
-        var refusal = await Assert.ThrowsAsync<OrleansTransactionTransientFailureException>(mixed.Later);
+        var refusal = await Assert.ThrowsAsync<OrleansBrokenTransactionLockException>(mixed.Later);
 
         Assert.Contains("has ended", Assert.IsType<TransactionRefusedException>(refusal.InnerException).Message, StringComparison.Ordinal);
         Assert.Equal(1, await mixed.Peek());
