@@ -30,6 +30,10 @@ public sealed class SharingOptions
     [Description("list of storage providers that strong state does not stand in for; the unnamed one is Default")]
     public IList<string> KeepProviders { get; } = [];
 
+    /// <summary>Names of Json.NET converters and storage serializers that hide nothing, so that state classes may do without.</summary>
+    [Description("list of your Json.NET converters and storage serializers that state classes and views may do without")]
+    public IList<string> IgnoredConverters { get; } = [];
+
     /// <summary>Where the data is that the application stored before it was shared; default <see cref="SharingImport.AnySite"/>.</summary>
     /// <remarks>Setting it to that accepts an import that cannot end by itself.</remarks>
     [Description("where to look for data from before it was shared: AnySite, OwnSite (each site's providers have all of it) or None")]

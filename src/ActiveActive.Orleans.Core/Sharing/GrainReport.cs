@@ -1,6 +1,7 @@
 using System.Reflection;
 using ActiveActive.Arbitration;
 using Orleans.Placement;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Silo;
 
@@ -17,10 +18,11 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
 
     /// <summary>Whether it expects durable collections to be shared. A class that is split anyway has its own warning.</summary>
     public bool NeedsCollections => !_isMeantLocal && sharing.Activations != GrainActivations.Split
-        && (Inherits(Registrations.Collections)
-            || grain.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Any(IsCollection));
+        && (Inherits(Registrations.Collections) || Parameters.Any(IsCollection));
 
     public string Name => GrainSharing.NamesOf(grain).ElementAt(1);
+
+    private IEnumerable<ParameterInfo> Parameters => grain.GetConstructors().SelectMany(constructor => constructor.GetParameters());
 
     /// <summary>Marking each of its states says as much as marking the class.</summary>
     private bool IsSplit =>
@@ -73,6 +75,9 @@ internal sealed class GrainReport(Type grain, GrainSharing sharing, SharingOptio
             yield return $"Each site has its own {Quote(unshared.Select(state => state.Name))}, and does not see the other's writes. "
                 + $"{HowToShare(unshared)} If this is intended, mark the parameter [SiteLocal] or add the class to Sharing:SiteLocal.";
 
+        if (!_isMeantLocal && !IsSplit && Parameters.Any(parameter => parameter.IsDefined(typeof(TransactionCommitterAttribute))))
+            yield return "Its [TransactionCommitter] cannot take part in a transaction over strong state. Publish an event from the "
+                + "transaction, and call the service in its handler. Or mark it and all grains of its transactions [SiteLocal].";
         foreach (var same in States.Where(IsStrong).GroupBy(s => s.Name, s => s.Provider).Where(same => same.Distinct().Count() > 1))
             yield return $"It has a state '{same.Key}' in {Quote(same)}, which strong state cannot keep apart. Rename one, or add its "
                 + "provider to Sharing:KeepProviders.";

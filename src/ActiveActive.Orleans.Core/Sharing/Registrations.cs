@@ -28,6 +28,10 @@ internal sealed class Registrations(IServiceCollection services, DefaultStorage 
     /// <summary>Each storage provider's class, or only its interface. Null for the site's store.</summary>
     public IReadOnlyDictionary<string, Type?> Storage => field ??= FindStorage();
 
+    /// <summary>The class of the serializer that a provider has unless it is given another.</summary>
+    public Type? StorageSerializer =>
+        services.LastOrDefault(s => s.ServiceType == typeof(IGrainStorageSerializer) && !s.IsKeyedService)?.LikelyClass();
+
     public IEnumerable<string> TransactionalStorage => services.Where(s => s.ServiceType == typeof(ITransactionalStateStorageFactory))
         .Select(s => DeclaredState.ProviderOf(s.ServiceKey as string));
 

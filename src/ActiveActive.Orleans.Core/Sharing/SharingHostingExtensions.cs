@@ -48,6 +48,7 @@ public static class SharingHostingExtensions
                 foreach (var name in section.Strong) options.Strong.Add(name);
                 foreach (var name in section.SiteLocal) options.SiteLocal.Add(name);
                 foreach (var name in section.KeepProviders) options.KeepProviders.Add(name);
+                foreach (var name in section.IgnoredConverters) options.IgnoredConverters.Add(name);
             })));
         return silo;
     }

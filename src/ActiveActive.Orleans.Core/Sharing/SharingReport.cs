@@ -45,6 +45,7 @@ internal sealed partial class SharingReport(
             .. registered.Filters.Select(OfFilter),
             .. registered.Storage.Where(p => p.Value is not null || named.Contains(p.Key)).Select(p => OfStorage(p.Key, p.Value)),
             .. registered.TransactionalStorage.Except(registered.Storage.Keys).Select(OfTransactionalStorage),
+            .. new ConverterReport(grains, registered, services).Entries,
             OfReminders(),
             .. registered.Streams.Select(OfStream),
             .. registered.Channels.Select(OfChannel),

@@ -2,6 +2,7 @@ using System.Reflection;
 using ActiveActive.Arbitration;
 using ActiveActive.Silo.Import;
 using Microsoft.Extensions.Options;
+using Orleans.Storage;
 
 namespace ActiveActive.Silo;
 
@@ -18,8 +19,7 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
     /// <summary>The settings by which Orleans' providers let states expire: Redis', and DynamoDB's.</summary>
     private static readonly string[] Expiries = ["EntryExpiry", "TimeToLive"];
 
-    private static readonly MethodInfo ReadOptions =
-        typeof(StorageReport).GetMethod(nameof(OptionsOf), BindingFlags.Instance | BindingFlags.NonPublic)!;
+    private static readonly MethodInfo ReadOptions = typeof(StorageReport).GetMethod(nameof(OptionsOf))!;
 
     /// <summary>Whether its rows can be listed, by the name of its class.</summary>
     public bool IsListed => provider.Name switch
@@ -53,6 +53,35 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
             + "Sharing:Import=OwnSite if each site reaches all old data, None if there is none, or AnySite to accept this.";
     }
 
+    /// <summary>The serializer that the application has given one of Orleans' providers; null if it has given none.</summary>
+    public static IGrainStorageSerializer? SerializerOf(Type provider, string name, IServiceProvider services) =>
+        OptionsOfProvider(provider, name, services).FirstOrDefault()?.GrainStorageSerializer;
+
+    /// <summary>Not through Orleans' own later steps, which would build the serializer and with it much of the silo.</summary>
+    public static T OptionsOf<T>(IServiceProvider services, string name) where T : class, new()
+    {
+        var options = new T();
+        try
+        {
+            foreach (var step in services.GetServices<IConfigureOptions<T>>().OfType<IConfigureNamedOptions<T>>())
+                step.Configure(name, options);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // A step may need a connection, which a check does not have. The silo reports it again as it starts.
+        }
+
+        return options;
+    }
+
+    private static IEnumerable<IStorageProviderSerializerOptions> OptionsOfProvider(
+        Type provider, string name, IServiceProvider services) =>
+        from parameter in provider.GetConstructors().SelectMany(constructor => constructor.GetParameters())
+        where OrleansRegistrations.IsOrleans(provider.Assembly)
+        from options in parameter.ParameterType.GenericTypeArguments.Prepend(parameter.ParameterType)
+        where options.IsAssignableTo(typeof(IStorageProviderSerializerOptions))
+        select (IStorageProviderSerializerOptions)ReadOptions.MakeGenericMethod(options).Invoke(null, [services, name])!;
+
     private static string NamesOf(Type[] classes) => string.Join(", ", classes.Select(grain => grain.Name).Order(StringComparer.Ordinal));
 
     private bool MakesSharedStates(Type grain) => grains.Of(grain).SharesStorage && SiteProviders.MakesStates(grain);
@@ -83,26 +112,9 @@ internal sealed class StorageReport(string name, Type provider, Type[] users, Sh
                 + $"'{Setting}' to Sharing:Strong.";
     }
 
-    private string? FindExpiry() => !IsOfOrleans ? null : (
-        from options in provider.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(p => p.ParameterType)
-        from expiry in Expiries.Select(options.GetProperty)
-        where expiry?.GetValue(ReadOptions.MakeGenericMethod(options).Invoke(this, null)) is not null
+    private string? FindExpiry() => (
+        from options in OptionsOfProvider(provider, name, services)
+        from expiry in Expiries.Select(options.GetType().GetProperty)
+        where expiry?.GetValue(options) is not null
         select expiry.Name).FirstOrDefault();
-
-    /// <summary>Not through Orleans' own later steps, which would build the serializer and with it much of the silo.</summary>
-    private T OptionsOf<T>() where T : class, new()
-    {
-        var options = new T();
-        try
-        {
-            foreach (var step in services.GetServices<IConfigureOptions<T>>().OfType<IConfigureNamedOptions<T>>())
-                step.Configure(name, options);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            // A step may need a connection, which a check does not have. The silo reports it again as it starts.
-        }
-
-        return options;
-    }
 }

@@ -1,10 +1,13 @@
+using ActiveActive.Replication;
 using ActiveActive.Silo;
 using ActiveActive.Silo.InMemory;
 using ActiveActive.Testing;
 using Orleans.Configuration;
 using Orleans.Placement;
+using Orleans.Serialization;
 using Orleans.Storage;
 using Orleans.Timers;
+using Orleans.Transactions.Abstractions;
 
 namespace ActiveActive.Tests.Sharing;
 
@@ -30,6 +33,7 @@ public sealed class SharingReportTests
         typeof(OneNameTwice), Strong + " Import=None Strong:0=storage:database", "'same' in 'pages' and 'database'",
         "KeepProviders:0=database")]
     [InlineData(typeof(Unprovided), Strong, "no storage provider 'absent'", Local)]
+    [InlineData(typeof(Committing), Strong, "[TransactionCommitter] cannot take part", Local)]
     [InlineData(typeof(Collecting), Strong, "Collecting stay in the site", "KeepProviders:0=Orleans.Journaling")]
     [InlineData(typeof(Declared), Strong + " KeepProviders:0=pages", "memory storage", "SiteLocal:0=storage:pages")]
     public async Task Grain_NotShared_HasOneWarningUntilASettingSaysSo(Type grain, string settings, string warning, string remedy)
@@ -69,6 +73,27 @@ public sealed class SharingReportTests
         Assert.Contains(warning, Assert.Single(Warnings(await ReadAsync(typeof(InOwn), Strong, Add))), StringComparison.Ordinal);
         Assert.Empty(Warnings(await ReadAsync(typeof(InOwn), $"{Strong} {remedy}", Add)));
     }
+
+    [Theory]
+    [InlineData(typeof(StrongCard), "'card' of StrongCard", nameof(Hiding))]
+    [InlineData(typeof(ReplicatedCard), "'card' of ReplicatedCard", nameof(Hiding))]
+    [InlineData(typeof(LocalCard), "'card' of LocalCard", nameof(Hiding))]
+    [InlineData(typeof(ViewedCard), "the view of 'card' of ViewedCard", nameof(Hiding))]
+    [InlineData(typeof(StrongKey), "'key' of StrongKey", nameof(HidingKeys))]
+    [InlineData(typeof(ImportedPouch), "'pouch' of ImportedPouch", nameof(HidingAll))]
+    public async Task Converter_ThatAStateClassWouldDoWithout_IsWarnedOfUntilListed(Type grain, string use, string converter)
+    {
+        static void Add(ISiloBuilder silo) => silo.AddRedisGrainStorage("own", options => options.GrainStorageSerializer = new HidingAll())
+            .Configure<OrleansJsonSerializerOptions>(json => json.JsonSerializerSettings.Converters.Add(new HidingKeys()));
+
+        var warned = Assert.Single(await ReadAsync(grain, Strong, Add), entry => entry.Warning is not null);
+
+        Assert.Equal(("converter", converter, $"is not used for {use}"), (warned.Kind, warned.Name, warned.How));
+        Assert.Empty(Warnings(await ReadAsync(grain, $"{Strong} IgnoredConverters:0={converter}", Add)));
+    }
+
+    [Theory, InlineData(typeof(SharedCard)), InlineData(typeof(StrongCardWithBoth))]
+    public async Task Converter_ThatIsUsedOrHasATwin_IsNotWarnedOf(Type grain) => Assert.Empty(Warnings(await ReadAsync(grain, Strong)));
 
     [Fact]
     public async Task Provider_ThatCanBeListed_NeedsNoSetting() =>
@@ -171,6 +196,24 @@ public sealed class SharingReportTests
     // These are no grains, so that other tests' silos do not load them.
     private sealed record HalfStrong(
         [StrongState("half")] IPersistentState<Pouch> Half, [PersistentState("rest", "database")] IPersistentState<Pouch> Rest);
+
+    private sealed record Committing([TransactionCommitter("bank")] ITransactionCommitter<object> Bank);
+
+    private sealed record StrongCard([StrongState("card")] IPersistentState<List<HiddenCard>> Card);
+
+    private sealed record ReplicatedCard([ReplicatedState("card")] IReplicatedState<HiddenCard> Card);
+
+    private sealed record LocalCard([SiteLocal, PersistentState("card")] IPersistentState<HiddenCard> Card);
+
+    private sealed record SharedCard([PersistentState("card")] IPersistentState<HiddenCard> Card);
+
+    private sealed record ViewedCard([PersistentState("card")] IPersistentState<HiddenCardInView> Card);
+
+    private sealed record StrongCardWithBoth([StrongState("card")] IPersistentState<TwiceHiddenCard> Card);
+
+    private sealed record StrongKey([StrongState("key")] IPersistentState<List<Guid>> Key);
+
+    private sealed record ImportedPouch([StrongState("pouch", ImportFrom = "own")] IPersistentState<Pouch> Pouch);
 
     private sealed record OneNameTwice(
         [PersistentState("same", Paged.Provider)] IPersistentState<Page> One,

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.Serialization;
 using ActiveActive.Store;
@@ -19,30 +20,66 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
     /// <summary>A generic class can have members of ever longer types.</summary>
     private const int LongestName = 1000;
 
+    private static readonly ConcurrentDictionary<Type, HashSet<Type>> Reaches = new();
+
     private readonly ConcurrentDictionary<Type, bool> _known = new();
-    private readonly JsonSerializerSettings? _settings = FieldOf<JsonSerializerSettings>(FieldOf<OrleansJsonSerializer>(serializer));
+    private readonly JsonSerializerSettings? _settings = SettingsOf(serializer);
+
+    /// <returns>Null if they cannot be seen.</returns>
+    public static JsonSerializerSettings? SettingsOf(JsonGrainStorageSerializer serializer) =>
+        FieldOf<JsonSerializerSettings>(FieldOf<OrleansJsonSerializer>(serializer));
+
+    /// <summary>The application's converters and resolver that Json.NET would use for a class, and a state class does not.</summary>
+    public static IEnumerable<Type> IgnoredIn(Type state, JsonSerializerSettings settings) => MembersIn(state)
+        .Where(member => member.CustomAttributes.Any() && !IsShapedInStateClass(member))
+        .SelectMany(member => Attribute.GetCustomAttributes(member).Select(ConverterOf))
+        .Concat(ConvertersIn(settings, state).Where(one => !IsShapedInStateClass(one.Taken)).Select(one => one.Converter))
+        .Append(settings.ContractResolver?.GetType())
+        .OfType<Type>().Where(IsOfApplication);
 
     /// <summary>Whether they apply to a class or to anything that it can hold; true if the settings cannot be seen.</summary>
     public bool ApplyTo(Type state) => _known.GetOrAdd(
         state,
-        static (type, self) => self._settings is null || IsOfApplication(self._settings.ContractResolver?.GetType()) || self.Find(type),
-        this);
+        static (type, settings) => settings is null || IsOfApplication(settings.ContractResolver?.GetType())
+            || ConvertersIn(settings, type).Any() || MembersIn(type).Any(IsShaped),
+        _settings);
 
     private static T? FieldOf<T>(object? holder) where T : class =>
         OrleansRegistrations.FieldsOf(holder?.GetType()).Select(field => field.GetValue(holder)).OfType<T>().FirstOrDefault();
 
-    private static bool IsOfApplication(Type? type) =>
+    public static bool IsOfApplication([NotNullWhen(true)] Type? type) =>
         type is not null && $"{type.Namespace}".Split('.')[0] is not ("System" or "Microsoft" or "Newtonsoft")
         && !OrleansRegistrations.IsOrleans(type.Assembly);
 
-    private static bool HasConverter(MemberInfo member) => Attribute.GetCustomAttributes(member).Any(attribute => attribute switch
+    private static Type? ConverterOf(Attribute attribute) => attribute switch
     {
-        JsonConverterAttribute whole => IsOfApplication(whole.ConverterType),
-        JsonPropertyAttribute property => IsOfApplication(property.ItemConverterType),
-        JsonContainerAttribute container => IsOfApplication(container.ItemConverterType),
+        JsonConverterAttribute whole => whole.ConverterType,
+        JsonPropertyAttribute property => property.ItemConverterType,
+        JsonContainerAttribute container => container.ItemConverterType,
+        _ => null,
+    };
+
+    private static bool IsShaped(MemberInfo member) => Attribute.GetCustomAttributes(member).Any(attribute => attribute switch
+    {
         IdAttribute => member.DeclaringType is { } owner && OrleansAttributes.LeaveOut(member, owner),
-        _ => attribute is OnSerializingAttribute,
+        _ => attribute is OnSerializingAttribute || IsOfApplication(ConverterOf(attribute)),
     });
+
+    /// <summary>Whether the application has also said what a state class stores of a member or type.</summary>
+    private static bool IsShapedInStateClass(MemberInfo member) => Attribute.GetCustomAttributes(member).Any(attribute => attribute
+        is System.Text.Json.Serialization.JsonConverterAttribute or JsonIgnoreAttribute
+        or System.Text.Json.Serialization.JsonIgnoreAttribute { Condition: System.Text.Json.Serialization.JsonIgnoreCondition.Always });
+
+    private static IEnumerable<MemberInfo> MembersIn(Type state) => ReachOf(state).Where(IsOfApplication)
+        .SelectMany(type => type.GetMembers(Declared).Where(member => member is not Type).Prepend(type));
+
+    /// <summary>The application's converters among the settings, each with a type that it takes.</summary>
+    private static IEnumerable<(Type Converter, Type Taken)> ConvertersIn(JsonSerializerSettings settings, Type state) =>
+        from converter in settings.Converters
+        where IsOfApplication(converter.GetType())
+        from type in ReachOf(state)
+        where !type.ContainsGenericParameters && converter.CanConvert(type)
+        select (converter.GetType(), type);
 
     private static Type?[] TypesIn(Assembly assembly)
     {
@@ -65,22 +102,20 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
         .. type.IsSealed ? [] : TypesIn(type.Assembly).Union(TypesIn(ofState)).Where(type.IsAssignableFrom),
     ];
 
-    private bool Find(Type state)
+    /// <summary>A class, and the types of all that it can hold.</summary>
+    private static HashSet<Type> ReachOf(Type state) => Reaches.GetOrAdd(state, static state =>
     {
-        var converters = _settings!.Converters.Where(converter => IsOfApplication(converter.GetType())).ToArray();
         var seen = new HashSet<Type>();
         var open = new Stack<Type?>([state]);
         while (open.TryPop(out var type))
         {
             if (type is null || type.IsGenericParameter || type.ToString().Length > LongestName || !seen.Add(type)) continue;
-            if (!type.ContainsGenericParameters && converters.Any(converter => converter.CanConvert(type))) return true;
             if (type.IsAssignableTo(typeof(IAddressable))) continue;
             foreach (var part in type.GenericTypeArguments.Append(type.GetElementType())) open.Push(part);
             if (!IsOfApplication(type)) continue;
-            if (HasConverter(type) || type.GetMembers(Declared).Any(member => member is not Type && HasConverter(member))) return true;
             foreach (var part in PartsOf(type, state.Assembly)) open.Push(part);
         }
 
-        return false;
-    }
+        return seen;
+    });
 }
