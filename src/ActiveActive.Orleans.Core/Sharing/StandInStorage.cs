@@ -27,7 +27,8 @@ internal class StandInStorage : IGrainStorage, ILifecycleParticipant<ISiloLifecy
 
     /// <summary>Makes a stand-in whose class has the provider's name. Orleans puts that name into spans, metrics and errors.</summary>
     public static StandInStorage Cover(string name, IGrainStorage original, IServiceProvider services) => (StandInStorage)Subclasses
-        .GetOrAdd(original.GetType().Name, DefineSubclass).Invoke(BindingFlags.DoNotWrapExceptions, null, [name, original, services], null);
+        .GetOrAdd(MovingStorage.Unwrap(original)!.GetType().Name, DefineSubclass)
+        .Invoke(BindingFlags.DoNotWrapExceptions, null, [name, original, services], null);
 
     /// <summary>The provider itself, whether or not it has a stand-in.</summary>
     public static IGrainStorage Behind(IGrainStorage storage) => (storage as StandInStorage)?.Original ?? storage;
