@@ -4,6 +4,8 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using ActiveActive.Arbitration;
 using ActiveActive.Store;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Providers;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
@@ -29,8 +31,8 @@ internal sealed class ProviderReader(IServiceProvider services, StateCodec state
     public static bool IsReading => Reading.Value;
 
     /// <summary>Long enough for a slow database, but below the callers' timeout.</summary>
-    public TimeSpan Patience =>
-        TimeSpan.FromSeconds(Math.Max(5, services.GetRequiredService<SiloSettings>().Silo.ResponseTimeout.TotalSeconds / 2));
+    public TimeSpan Patience => TimeSpan.FromSeconds(
+        Math.Max(5, services.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout.TotalSeconds / 2));
 
     private JsonGrainStorageSerializer Json => field ??= ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services);
 

@@ -2,14 +2,16 @@ using System.Collections.Concurrent;
 using System.Linq.Expressions;
 using ActiveActive.Replication;
 using ActiveActive.Store;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Metadata;
 
 namespace ActiveActive.Silo.Views;
 
 /// <inheritdoc cref="IStateView{TState}"/>
 internal sealed class StateView<TState>(
-    StateViews views, IGrainFactory grains, GrainTypeResolver types, SiloSettings settings, IHostApplicationLifetime silo,
-    TimeProvider time, SiteLayout? layout = null, Arbitration.IGroupOwnership? ownership = null)
+    StateViews views, IGrainFactory grains, GrainTypeResolver types, IOptions<SiloMessagingOptions> messaging,
+    IHostApplicationLifetime silo, TimeProvider time, SiteLayout? layout = null, Arbitration.IGroupOwnership? ownership = null)
     : IStateView<TState> where TState : class
 {
     private const int MaxLimit = 1_000;
@@ -17,7 +19,7 @@ internal sealed class StateView<TState>(
     private readonly TimeSpan _pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Leaves a grain the time to tell its caller.</summary>
-    private readonly TimeSpan _patience = settings.Silo.ResponseTimeout * 0.8;
+    private readonly TimeSpan _patience = messaging.Value.ResponseTimeout * 0.8;
 
     public async Task<GrainPage<TGrain>> FindAsync<TGrain>(
         Expression<Func<TState, bool>> condition, ViewQuery? query = null, CancellationToken cancellationToken = default)
