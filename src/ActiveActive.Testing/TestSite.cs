@@ -182,7 +182,7 @@ public sealed class TestSite
         builder.Logging.ClearProviders();
         if (_options.Log is { } log) builder.Logging.AddProvider(log);
         var host = SiloHostBuilder.Of(builder);
-        InMemorySilo.AddTo(host, SiloSettings.Read(builder.Configuration, _memory, defersRefusals: true), Clock, StartGrace);
+        InMemorySilo.AddTo(host, SiloSettings.Read(builder.Configuration, _memory), Clock, StartGrace);
         // Orleans takes a silo's start from the real clock, but judges its age by this one: a new silo would seem long dead.
         builder.Services.Configure<ClusterMembershipOptions>(membership =>
         {

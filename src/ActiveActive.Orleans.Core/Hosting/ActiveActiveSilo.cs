@@ -37,7 +37,7 @@ public static class ActiveActiveSilo
         StartMistakes.Tell(static _ => null);
         var memory = LoneSite.IsMeant(builder.Configuration) ? LoneSite.Add(builder.Services) : null;
         var mayHaveMembers = configure is not null || builder.Configuration.GetSection("Orleans:Clustering").Exists();
-        var read = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers, defersRefusals: true);
+        var read = SiloSettings.Read(builder.Configuration, memory, mayHaveMembers);
         var settings = read with { IsSiteless = memory is not null };
         ExplainFailures(settings.Silo.OperationsUrl);
         builder.AddSilo(settings, TimeProvider.System);

@@ -123,14 +123,14 @@ public sealed record SiloSettings(
 
     /// <summary>Reads the settings.</summary>
     /// <exception cref="ConfigurationException">They are invalid; all problems are listed.</exception>
-    public static SiloSettings Read(IConfiguration configuration) => Read(configuration, null);
+    public static SiloSettings Read(IConfiguration configuration) => Read(configuration, null) is var settings
+        && settings.Security.Refusals is [_, ..] refusals ? throw new ConfigurationException(refusals) : settings;
 
+    /// <summary>The same, but <see cref="SiloSecurity.Refusals"/> are left to the <see cref="StartCheck"/>.</summary>
     /// <param name="application">The application's configuration.</param>
     /// <param name="memory">Replaces the servers they would name; null for none.</param>
     /// <param name="mayHaveMembers">Whether the application may still configure its own membership provider.</param>
-    /// <param name="defersRefusals">Whether <see cref="SiloSecurity.Refusals"/> are left to the <see cref="StartCheck"/>.</param>
-    internal static SiloSettings Read(
-        IConfiguration application, InMemorySite? memory, bool mayHaveMembers = false, bool defersRefusals = false)
+    internal static SiloSettings Read(IConfiguration application, InMemorySite? memory, bool mayHaveMembers = false)
     {
         var problems = new ConfigurationProblems();
         var configuration = new SettingsView(application, problems);
@@ -191,12 +191,13 @@ public sealed record SiloSettings(
         StrongSectionValidator.ValidateHomeSite(settings, problems);
         problems.ThrowIfAny();
         var security = SiloSecurity.Read(settings, tls, problems);
-        if (!defersRefusals) problems.ThrowIfAny();
         return settings with { Security = security with { Refusals = problems.All } };
     }
 
     /// <summary>Whether a setting has a value, rather than its default.</summary>
-    internal bool IsGiven(string key) => !string.IsNullOrWhiteSpace(Given[key]);
+    internal bool IsGiven(string key) => IsGiven(Given, key);
+
+    private static bool IsGiven(IConfiguration configuration, string key) => !string.IsNullOrWhiteSpace(configuration[key]);
 
     /// <summary>Fits unset timeouts to the others. All grains of an unchanged application may save at a stop.</summary>
     private static void FillInTimeouts(
@@ -217,7 +218,7 @@ public sealed record SiloSettings(
         if (IsUnset("Strong:DeactivationTimeout"))
             strong.DeactivationTimeout = TimeSpan.FromSeconds(Math.Clamp(silo.ResponseTimeout.TotalSeconds * 2 / 3, 5, 20));
 
-        bool IsUnset(string key) => string.IsNullOrWhiteSpace(configuration[key]);
+        bool IsUnset(string key) => !IsGiven(configuration, key);
     }
 
     private static (SiteId Site, IPAddress? Address, Uri? Url) ValidateSilo(SiloOptions silo, ConfigurationProblems problems)

@@ -74,7 +74,7 @@ internal static class SiloSetup
     }
 
     /// <summary>Applies a setting of ours to options of Orleans or the host. A default goes first, so the application wins.</summary>
-    private static void Apply<TOptions>(this IServiceCollection services, bool isGiven, Action<TOptions> set) where TOptions : class =>
+    public static void Apply<TOptions>(this IServiceCollection services, bool isGiven, Action<TOptions> set) where TOptions : class =>
         services.Insert(
             isGiven ? services.Count : 0, ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(new ConfigureOptions<TOptions>(set)));
 

@@ -28,8 +28,7 @@ internal sealed partial class ServiceIdChoice(SiloSettings settings, IServicePro
         var isClusterGiven = settings.IsGiven("Silo:ClusterId");
         // First, so that another id of the application shows, and StartCheck can refuse the two.
         if (settings.IsGiven("Silo:ServiceId") && silo.ServiceId is var given)
-            services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterOptions>>(
-                new ConfigureOptions<ClusterOptions>(cluster => cluster.ServiceId = given)));
+            services.Apply<ClusterOptions>(isGiven: false, cluster => cluster.ServiceId = given);
         services.Configure<ClusterOptions>(cluster => cluster.ClusterId = isClusterGiven ? silo.ClusterId : Derived);
         services.AddSingleton(provider => new ServiceIdChoice(settings, provider));
         services.AddOptions<ClusterOptions>().PostConfigure<ServiceIdChoice>((cluster, choice) =>

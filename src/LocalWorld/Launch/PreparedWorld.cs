@@ -71,7 +71,7 @@ internal sealed class PreparedWorld : IDisposable
     /// <summary>The id that the silos' program has by itself. One that cannot be asked and has another refuses to start.</summary>
     private static async Task<string> ServiceIdOfAsync(WorldOptions options)
     {
-        const string OfOrleans = "default";
+        const string OfOrleans = Orleans.Configuration.ClusterOptions.DefaultServiceId;
         if (options.OwnSilos || options.OnlyPlanned) return OfOrleans;
         if (options.SiloProgram is not { } program) return WorldOptions.Shop;
         string[] settings = [.. options.SiloSettings.Select(setting => $"{setting.Key}={setting.Value}")];

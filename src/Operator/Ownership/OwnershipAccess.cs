@@ -110,7 +110,7 @@ internal sealed class OwnershipAccess
         ?? (Environment("ActiveActive__Silo__ServiceId") is { Length: > 0 } prefixed ? prefixed
             : Environment("Silo__ServiceId") is { Length: > 0 } ofSilos ? ofSilos
             : (Stores.Count == 0 || World.IsNamed ? World.TryReadWorld() : null) is { ServiceId.Length: > 0 } world ? world.ServiceId
-            : "default");
+            : Orleans.Configuration.ClusterOptions.DefaultServiceId);
 
     /// <summary>Looks at whose the arbiter is, if there is one. Writes nothing.</summary>
     /// <exception cref="ConflictException">It is another service's.</exception>
