@@ -31,6 +31,19 @@ public sealed class OutsideClientTests(OutsideClientTests.Guarded guarded) : ICl
     }
 
     [Fact]
+    public async Task Call_ThatOurGrainRefusesItself_IsNotBlamedOnTheFilters()
+    {
+        using var client = await ConnectAsync(Sites.A);
+        var group = client.Services.GetRequiredService<IGrainFactory>().GetGrain<IStrongGroupGrain>(0);
+        RequestContext.Set(Pass, true);
+
+        await Assert.ThrowsAnyAsync<ActiveActiveException>(() => group.HandOverAsync(SiteId.Parse("nowhere")));
+
+        Assert.DoesNotContain($"refused a client's call to {typeof(IStrongGroupGrain)}", $"{guarded.Log}", StringComparison.Ordinal);
+        await client.StopAsync(TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
     public async Task Calls_OfASilo_PassNoFilter()
     {
         foreach (var call in OwnCallsOf(Sites.B.Grains)) await call();

@@ -52,7 +52,8 @@ internal sealed partial class ApplicationBoundary(
         }
         catch (Exception error)
         {
-            if (context.Response is null && IsOursFromOutside(context, source)) WarnOfRefusal(context.Request.GetInterfaceType(), error);
+            if (error is not ActiveActiveException && context.Response is null && IsOursFromOutside(context, source))
+                WarnOfRefusal(context.Request.GetInterfaceType(), error);
             _refusals?.OnEscaped(context.TargetId, error);
             if (effects is not null && Correct(error, effects, context.Request) is { } whole) throw whole;
             throw;
