@@ -157,7 +157,7 @@ public sealed class GrowingGrainTests(GrowingGrainTests.World world) : IClassFix
     }
 
     [Theory]
-    [InlineData(false, 900_000, "SiteLink:ListenUrl"), InlineData(true, 1_032_192, "SiteLink:MaxPayloadBytes")]
+    [InlineData(false, 900_000, "SiteLink:ListenUrl"), InlineData(true, 999_424, "SiteLink:MaxPayloadBytes")]
     public async Task Change_ThatNeitherHubNorLinkCarries_IsRefusedWithTheSetting(bool hasLink, int limit, string setting)
     {
         await using var sites = await TwoSites.StartAsync(
