@@ -190,7 +190,6 @@ internal sealed class PartitionRepair(
         (string Grain, GrainRecord Record)[] held = [.. grains.Zip(records).Take(taken).Where(g => g.Second.Version > 0)];
         var request = PushHandler.WriteRequest(partition, _incarnation, [.. held.Select(g => (g.Grain, EncodedDelta.Of(g.Record)))]);
         var answers = held.Length == 0 ? [] : PushHandler.ReadAnswer(await CallAsync(PushHandler.Name, request, cancellationToken));
-        foreach (var (grain, record) in held) older.SendArchived(grain, record, peer);
         if (answers.Length != held.Length)
             throw new FormatException($"site {peer} answered {answers.Length} times about {held.Length} states.");
         var outcomes = new PushOutcome[taken];
@@ -199,6 +198,7 @@ internal sealed class PartitionRepair(
         {
             if (records[i].Version == 0) outcomes[i] = PushOutcome.Nothing;
             else outcomes[i] = OutcomeOf(answers[at++], records[i].Digest);
+            if (outcomes[i] is PushOutcome.Same or PushOutcome.More) older.SendArchived(grains[i], records[i], peer);
         }
 
         _comparison.OnPushed(outcomes);

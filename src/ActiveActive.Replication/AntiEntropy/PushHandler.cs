@@ -8,6 +8,16 @@ internal sealed class PushHandler(StoreConnection connection, DamagedStates dama
 {
     public const string Name = "replication.push";
 
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>Has another site merge one state.</summary>
+    public static async Task<MergeAnswer> PushAsync(
+        ISiteLinkPeer peer, int partition, string incarnation, string grain, EncodedDelta state, CancellationToken cancellationToken)
+    {
+        var request = WriteRequest(partition, incarnation, [(grain, state)]);
+        return ReadAnswer(await peer.CallAsync(Name, request, Patience, cancellationToken)).Single().Answer;
+    }
+
     public static byte[] WriteRequest(
         int partition, string incarnation, IReadOnlyCollection<(string Grain, EncodedDelta State)> states) => RepairMessage.Write(writer =>
     {

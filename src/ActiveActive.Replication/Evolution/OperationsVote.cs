@@ -20,12 +20,12 @@ internal sealed class OperationsVote(SiteVotes votes, StoreConnection connection
 
     public bool IsPassed => _isPassed;
 
-    /// <summary>Reads what is noted, before this silo registers its site.</summary>
+    /// <summary>Begins with what the store has noted, before this silo registers its site.</summary>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
-    public async Task ReadAsync(CancellationToken cancellationToken)
+    public async Task ReadAsync(IReadOnlyDictionary<string, string> notes, CancellationToken cancellationToken)
     {
         if (await registry.ListAsync(cancellationToken) is []) await PassAsync(cancellationToken);
-        else _isPassed = (await connection.Store.ReadClassNotesAsync(cancellationToken)).ContainsKey(Note);
+        else _isPassed = notes.ContainsKey(Note);
     }
 
     // What fails is the store's note, and the next round writes it again.

@@ -60,8 +60,9 @@ internal sealed partial class ReplicationRuntime(
             shard.Vouched = new Lazy<Task>(() => Task.Run(auditor.AskOtherSitesAsync));
         }
 
-        await formats.ReadAsync(await store.ReadClassNotesAsync(cancellationToken), cancellationToken);
-        await vote.ReadAsync(cancellationToken);
+        var notes = await store.ReadClassNotesAsync(cancellationToken);
+        await formats.ReadAsync(notes, cancellationToken);
+        await vote.ReadAsync(notes, cancellationToken);
         await noteKeeper.StartAsync(kinds, cancellationToken);
         await registry.RegisterConfiguredAsync(cancellationToken);
         if (store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, connection.Site, store.DurabilityName);

@@ -75,13 +75,14 @@ internal sealed partial class DirectShipping(
 
         if (record.Life != pending.Life || record.To < pending.Delta.To || incarnation != connection.Store.IncarnationOf(partition))
             throw new InvalidOperationException("the grain or its store has begun a new life meanwhile.");
-        var state = EncodedDelta.Of(vote.IsPassed ? record : record with { OperationCount = 0 });
-        var request = PushHandler.WriteRequest(partition, incarnation, [(grain, state)]);
-        var answer = PushHandler.ReadAnswer(await peers.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping))
-            .Single().Answer;
+        var state = EncodedDelta.Of(record);
+        if (!vote.IsPassed) state = state with { Operations = default };
+        var answer = await PushHandler.PushAsync(peers.Link.GetPeer(site), partition, incarnation, grain, state, stopping);
+        if (answer > MergeAnswer.AlreadyApplied)
+            return $"site {site} answered {answer}. "
+                + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");
         older.SendArchived(grain, record, site, record.Since);
-        return answer <= MergeAnswer.AlreadyApplied ? null : $"site {site} answered {answer}. "
-            + (answer == MergeAnswer.TooLarge ? "Shrink the state in one site." : "Give both sites the same code.");
+        return null;
     }
 
     [LoggerMessage(20, LogLevel.Warning,

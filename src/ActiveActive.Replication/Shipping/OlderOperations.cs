@@ -11,16 +11,20 @@ namespace ActiveActive.Replication;
 /// </summary>
 internal sealed partial class OlderOperations(
     StoreConnection connection, ReplicationPeers peers, OperationsVote vote, TimeProvider time, ILogger<OlderOperations> logger)
+    : IDisposable
 {
     /// <summary>Only grains with more than a ring of operations a day come here.</summary>
     private const int MostWaiting = 100_000;
 
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    /// <summary>A busy grain leaves ids out of one message after another, and one reading of its archive serves them all.</summary>
+    private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(250);
+
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(5);
 
     /// <summary>From when on a site lacks a grain's operations, in ms of Unix time.</summary>
     private readonly ConcurrentDictionary<(string Grain, SiteId Site), long> _waiting = new();
+
+    private readonly WakeSignal _wake = new();
 
     /// <summary>A site has got a state with its ring. What the archive has from a time on follows.</summary>
     public void SendArchived(string grain, GrainRecord sent, SiteId site, long since = 1)
@@ -33,28 +37,44 @@ internal sealed partial class OlderOperations(
         if (!vote.IsPassed || !peers.Link.IsEnabled) return;
         if (_waiting.Count >= MostWaiting && !_waiting.ContainsKey((grain, site))) LogNotSent(logger, grain, site, "too many grains wait");
         else _waiting.AddOrUpdate((grain, site), since, (_, earlier) => Math.Min(earlier, since));
+        _wake.Wake();
     }
 
-    public Task RunAsync(CancellationToken stopping) => new Periodic(Period, time).RunAsync(
-        async round =>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        try
         {
-            foreach (var ((grain, site), _) in _waiting)
-                if (vote.IsPassed && peers.IsConnected(site) && _waiting.TryRemove((grain, site), out var since))
-                    await TrySendAsync(grain, site, since, round);
-        },
-        stopping);
+            while (true)
+            {
+                if (_waiting.IsEmpty) await _wake.WaitAsync(stopping);
+                var hasFailed = false;
+                foreach (var ((grain, site), _) in _waiting)
+                    if (vote.IsPassed && peers.IsConnected(site) && _waiting.TryRemove((grain, site), out var since))
+                        hasFailed |= !await TrySendAsync(grain, site, since, stopping);
+                await Task.Delay(hasFailed ? AfterFailure : BetweenRounds, time, stopping);
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            foreach (var (grain, site) in _waiting.Keys) LogNotSent(logger, grain, site, "this silo stops");
+        }
+    }
 
-    private async Task TrySendAsync(string grain, SiteId site, long since, CancellationToken stopping)
+    public void Dispose() => _wake.Dispose();
+
+    private async Task<bool> TrySendAsync(string grain, SiteId site, long since, CancellationToken stopping)
     {
         try
         {
             await SendAsync(grain, site, since, stopping);
+            return true;
         }
-        catch (Exception error) when (!stopping.IsCancellationRequested)
+        catch (Exception error)
         {
-            LogNotSent(logger, grain, site, error.Message);
             Send(grain, site, since);
-            await Task.Delay(AfterFailure, time, stopping);
+            stopping.ThrowIfCancellationRequested();
+            LogNotSent(logger, grain, site, error.Message);
+            return false;
         }
     }
 
@@ -70,8 +90,9 @@ internal sealed partial class OlderOperations(
         await foreach (var page in operations.Chunk(OperationMemory.Capacity))
         {
             var sent = state with { Operations = SentOperations.Encode(SentOperations.Among(page, record, since)) };
-            var request = PushHandler.WriteRequest(partition, incarnation, [(grain, sent)]);
-            if (!sent.Operations.IsEmpty) await peers.Link.GetPeer(site).CallAsync(PushHandler.Name, request, Patience, stopping);
+            if (sent.Operations.IsEmpty) continue;
+            var answer = await PushHandler.PushAsync(peers.Link.GetPeer(site), partition, incarnation, grain, sent, stopping);
+            if (answer > MergeAnswer.AlreadyApplied) throw new InvalidOperationException($"it answered {answer}.");
         }
     }
 

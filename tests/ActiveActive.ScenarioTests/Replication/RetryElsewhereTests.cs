@@ -1,5 +1,6 @@
 using ActiveActive.Protocol.Replication;
 using ActiveActive.Replication;
+using ActiveActive.SiteLink;
 using Microsoft.Extensions.DependencyInjection;
 using static ActiveActive.Tests.Replication.ReplicatedSite;
 
@@ -47,6 +48,23 @@ public sealed class RetryElsewhereTests
 
         await UntilKnownAsync(sites.B, count);
         Assert.DoesNotContain(true, await AddAllAsync(sites.B, 0, count));
+    }
+
+    [Fact]
+    public async Task OlderOperations_ThatTheOtherSiteRefusesOnce_AreSentAgain()
+    {
+        const int Count = OperationMemory.Capacity + 100;
+        await using var sites = await ReplicatedSites.StartAsync(configure: silo => NarrowLink.Use(silo, 16 << 20));
+        var refusals = ((NarrowLink)sites.A.Services.GetRequiredService<ISiteLink>()).Refusals;
+        await sites.A.KillHubAsync();
+        await AddAllAsync(sites.A, 0, Count);
+        await sites.A.RestAsync($"test.words/{Key}");
+        refusals.Enqueue(MergeAnswer.SchemaTooNew);
+
+        await sites.A.StartHubAsync();
+
+        await UntilKnownAsync(sites.B, Count);
+        Assert.Empty(refusals);
     }
 
     [Fact]

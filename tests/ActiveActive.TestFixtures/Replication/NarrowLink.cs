@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections.Concurrent;
+using ActiveActive.Replication;
 using ActiveActive.Silo;
 using ActiveActive.SiteLink;
 using ActiveActive.SiteLink.InMemory;
@@ -12,6 +14,9 @@ internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : 
 {
     /// <summary>An answer that would miss its deadline at this rate fails at once.</summary>
     public double BytesPerSecond { get; set; } = double.PositiveInfinity;
+
+    /// <summary>What the next states that are pushed are answered with, without being sent.</summary>
+    public ConcurrentQueue<MergeAnswer> Refusals { get; } = new();
 
     public SiteId Site => link.Site;
 
@@ -49,7 +54,8 @@ internal sealed class NarrowLink(ISiteLink link, int bytes, string[] unknown) : 
             var most = handler.StartsWith("replication.", StringComparison.Ordinal) ? bytes : int.MaxValue;
             if (unknown.Contains(handler)) throw new SiteLinkException(SiteLinkError.UnknownHandler, CallOutcome.NotApplied, Site, handler);
             if (request.Length > most) throw new SiteLinkException(SiteLinkError.PayloadTooLarge, CallOutcome.NotApplied, Site, handler);
-            var answer = await peer.CallAsync(handler, request, deadline, cancellationToken);
+            var answer = handler == PushHandler.Name && link.Refusals.TryDequeue(out var refusal)
+                ? PushHandler.WriteAnswer([(refusal, 0)]) : await peer.CallAsync(handler, request, deadline, cancellationToken);
             if (answer.Length > most) throw new SiteLinkException(SiteLinkError.ResponseTooLarge, CallOutcome.Applied, Site, handler);
             if (answer.Length / link.BytesPerSecond > deadline.TotalSeconds)
                 throw new SiteLinkException(SiteLinkError.DeadlineExceeded, CallOutcome.Unknown, Site, handler);

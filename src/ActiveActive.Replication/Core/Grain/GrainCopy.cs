@@ -3,8 +3,7 @@ namespace ActiveActive.Protocol.Replication;
 /// <summary>The writes that make a grain in another store: as merges, without a life, and with all that it remembers. Pure.</summary>
 internal static class GrainCopy
 {
-    /// <summary>A server limits the fields a script can write at once; a grain may remember many more operations.</summary>
-    private const int OperationsAtOnce = 200;
+    private const int OperationsAtOnce = ReplicaLimits.MostOperationsAtOnce;
 
     public static int WritesOf(GrainRecord grain) => Math.Max(1, (grain.Operations.Count + OperationsAtOnce - 1) / OperationsAtOnce);
 

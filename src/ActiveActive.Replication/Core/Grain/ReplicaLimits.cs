@@ -10,6 +10,9 @@ public sealed record ReplicaLimits
     /// <summary>The highest limit that any silo may have. A state must fit in one message of the site link.</summary>
     internal const int MostStateBytes = 8 << 20;
 
+    /// <summary>The most operations that one write takes from elsewhere. A server limits the fields that a script can write.</summary>
+    internal const int MostOperationsAtOnce = 200;
+
     /// <summary>The defaults.</summary>
     public static ReplicaLimits Default { get; } = new();
 
@@ -28,8 +31,8 @@ public sealed record ReplicaLimits
     /// <summary>Slots in the ring of operations; constant for the life of the data. Default and maximum 1,000.</summary>
     internal int RingSlots { get; init; } = OperationMemory.Capacity;
 
-    /// <summary>How many operations of another site one write remembers. A server limits the fields that a script can write.</summary>
-    internal int OperationsPerMerge => Math.Min(RingSlots, 200);
+    /// <summary>How many operations of another site one write remembers.</summary>
+    internal int OperationsPerMerge => Math.Min(RingSlots, MostOperationsAtOnce);
 
     /// <summary>Maximum changes per write. Default 256.</summary>
     public int MaxChangesPerWrite { get; init; } = 256;
