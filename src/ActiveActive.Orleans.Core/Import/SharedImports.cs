@@ -55,11 +55,11 @@ internal sealed class SharedImports(
     }
 
     /// <summary>The row of each site that has one.</summary>
-    /// <exception cref="SiteUnavailableException">It is not known now whether any has.</exception>
-    public Task<List<(SiteId Site, IGrainState<T> Row)>> ReadEachAsync<T>(FormerState state) =>
-        FormerRows.ReadAsync(Sites, site => ReadAsync<T>(site, state));
+    /// <exception cref="SiteUnavailableException">That is not known now.</exception>
+    public ValueTask<List<(SiteId Site, IGrainState<T> Row)>> ReadEachAsync<T>(FormerState state) =>
+        FormerRows.ReadAsync(Sites, site => ReadAsync<T>(site, state)).ToListAsync();
 
-    /// <summary>Compares a row of this site with the others'. No caller waits for it, so it needs every answer.</summary>
+    /// <summary>Compares a row of this site with the others'.</summary>
     /// <inheritdoc cref="ReadAsync{T}(FormerState)"/>
     public async Task RequireEqualElsewhereAsync<T>(FormerState state, IGrainState<T> own)
     {

@@ -8,10 +8,12 @@ internal sealed class OldDatabase
 {
     private readonly ConcurrentDictionary<(GrainId, string), BinaryData> _rows = [];
 
-    /// <summary>Registers it. In site a, which owns the grains, it is empty.</summary>
+    /// <summary>The site that finds it empty: by default the one that owns the grains.</summary>
+    public string EmptyIn { get; init; } = "a";
+
     public ISiloBuilder AddTo(ISiloBuilder silo, string name) => silo.ConfigureServices(all => all.AddKeyedSingleton<IGrainStorage>(
         name, (services, _) => new Provider(
-            services.GetService<ISiteIdentity>()?.Site.Value == "a" ? [] : _rows,
+            services.GetService<ISiteIdentity>()?.Site.Value == EmptyIn ? [] : _rows,
             ActivatorUtilities.CreateInstance<JsonGrainStorageSerializer>(services))));
 
     public void Drop() => _rows.Clear();

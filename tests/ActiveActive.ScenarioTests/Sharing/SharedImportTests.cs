@@ -58,6 +58,20 @@ public sealed class SharedImportTests
         Assert.Equal("6", await IncrementAsync<Declared>(sites.B, "x"));
     }
 
+    [Fact]
+    public async Task State_WhoseOtherOldRowCannotBeCompared_IsRefused()
+    {
+        await using var sites = await StartAsync(("Sharing:ImportStatesPerSecond", "0"));
+        _a["page", Id<Declared>("x")] = new Page { Count = 5 };
+        _b["page", Id<Declared>("x")] = new Page { Count = 1 };
+        await IncrementAsync<Declared>(sites.B, "new");
+        await sites.LoseAAsync();
+
+        var refusal = await Assert.ThrowsAsync<SiteUnavailableException>(() => IncrementAsync<Declared>(sites.B, "x"));
+
+        Assert.Contains("set Sharing:Import to OwnSite", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Theory, InlineData("OwnSite", "6"), InlineData("None", "1")]
     public async Task Import_IsLimited_LeavesTheOtherSiteAlone(string import, string expected)
     {

@@ -192,6 +192,22 @@ public sealed class StreamFaultTests
     }
 
     [Fact]
+    public async Task Subscriptions_InTheOldDatabasesOfBothSites_AreAllImported()
+    {
+        var databases = new Dictionary<char, OldDatabase> { ['a'] = new() { EmptyIn = "b" }, ['b'] = new() };
+        void Configure(ISiloBuilder silo, char site) => databases[site].AddTo(silo, "PubSubStore").AddMemoryStreams("news");
+        await using (var plain = await PlainSilo.StartAsync(silo => Configure(silo, 'a')))
+            await plain.Grains.Script<OneHearer>(_topic.Key).DoAsync(g => g.SubscribeAsync());
+        await using (var plain = await PlainSilo.StartAsync(silo => Configure(silo, 'b')))
+            await plain.Grains.Script<LocalHearer>(_topic.Key).DoAsync(g => g.SubscribeAsync());
+
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => Configure(silo, silo.Configuration["Silo:Name"]![0]));
+        await _topic.In(sites.A.Services, Topic.Chosen).OnNextAsync("1");
+
+        await _topic.ExpectAsync("1", "one", "local a", "local b");
+    }
+
+    [Fact]
     public async Task EventHub_ReadByBothSitesAndAgainFromItsStart_GivesEachEventOnce()
     {
         using var log = new TestLog();

@@ -33,9 +33,10 @@ internal sealed class DeclaredStrongState<T>(IGrainContext grain, StrongStateAtt
         if (attribute.ImportFrom is null) return null;
         var former = grain.ActivationServices.GetRequiredService<IFormerStates>();
         var own = grain.ActivationServices.GetRequiredService<ISiteIdentity>().Site;
-        var rows = await FormerRows.ReadAsync(
+        var found = FormerRows.ReadAsync(
             former.Sites.OrderBy(site => site != own), site => former.ReadAsync<T>(site, attribute, grain.GrainId, withShared: true));
-        if (former.ComparesSites) FormerRows.RequireEqual(rows, Encode, Name, grain.GrainId);
+        var rows = await (former.ComparesSites ? found : found.Take(1)).ToListAsync();
+        FormerRows.RequireEqual(rows, Encode, Name, grain.GrainId);
         return rows is [var (_, first), ..] ? Encode(first) : null;
 
         byte[] Encode(T state) => StrongCell<T>.Encode(codec, state, StateRecord.CellOf(grain.GrainId, Name));

@@ -3,25 +3,12 @@ namespace ActiveActive.Arbitration;
 /// <summary>The rows that the sites' old databases have for one strong state, of which only one can go on (S37).</summary>
 internal static class FormerRows
 {
-    /// <summary>Asks each site in turn. Once there is a row, the grain does not need a site that is lost.</summary>
-    /// <exception cref="SiteUnavailableException">It is not known now whether there is any.</exception>
-    public static async Task<List<(SiteId Site, T Row)>> ReadAsync<T>(IEnumerable<SiteId> sites, Func<SiteId, Task<T?>> read)
+    /// <summary>Asks each site in turn. One that does not answer may have the newer row, so its failure ends the list.</summary>
+    public static async IAsyncEnumerable<(SiteId Site, T Row)> ReadAsync<T>(IEnumerable<SiteId> sites, Func<SiteId, Task<T?>> read)
         where T : class
     {
-        List<(SiteId Site, T Row)> rows = [];
         foreach (var site in sites)
-        {
-            try
-            {
-                if (await read(site) is { } row) rows.Add((site, row));
-            }
-            catch (SiteUnavailableException) when (rows.Count > 0)
-            {
-                // The row that is known counts.
-            }
-        }
-
-        return rows;
+            if (await read(site) is { } row) yield return (site, row);
     }
 
     /// <summary>Refuses to choose between two rows that say different things.</summary>
