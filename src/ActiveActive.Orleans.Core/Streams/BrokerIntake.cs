@@ -120,8 +120,9 @@ internal sealed class BrokerIntake(SharedProvider provider, QueueId queue, IQueu
         {
             return await _turn.ExchangeAsync(_reader, _trail);
         }
-        catch (Exception error) when (error is not (TimeoutException or OutOfMemoryException) && !CallEffects.InvitesRetry(error))
+        catch (Exception error) when (error is TypeLoadException or Orleans.Serialization.SerializerException or InvalidRequestException)
         {
+            // How a silo, here or in another site, refuses a method that it does not know.
             return null;
         }
     }

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using ActiveActive.Silo;
+using ActiveActive.Silo.Streams;
 using ActiveActive.Tests.Habits;
 using Orleans.Configuration;
 using Orleans.Providers;
@@ -42,6 +44,28 @@ public sealed class BrokerStreamTests
         await Until.TrueAsync("both events", () => topic.HeardBy("one").Length >= 2);
         Assert.Equal(["a", "b"], topic.HeardBy("one").Order(StringComparer.Ordinal));
         Assert.Equal([(1, 0), (1, 0)], new[] { ofA.Receivers, ofB.Receivers });
+    }
+
+    [Fact]
+    public async Task Receivers_WhoseExchangeOfTrailsFails_StayOpen()
+    {
+        var (ofA, ofB, topic) = (new LogBroker(), new LogBroker(), new Topic());
+        var failed = new ConcurrentDictionary<object, bool>();
+        await using var sites = await ScriptedSites.StartSharedAsync(
+            silo => Add(silo.AddIncomingFault(FailOnceForEachReader), site => site == "a" ? ofA : ofB),
+            ("Sharing:Strong:0", "stream:news"));
+        await Until.TrueAsync("an exchange of each site to fail", () => failed.Count == 2 || Hurry(sites));
+
+        ofA.Put(topic, "a");
+        ofB.Put(topic, "b");
+
+        await Until.TrueAsync("both events", () => topic.HeardBy("one").Length >= 2 || Hurry(sites));
+        Assert.Equal([(1, 0), (1, 0)], new[] { ofA.Receivers, ofB.Receivers });
+
+        Task FailOnceForEachReader(IIncomingGrainCallContext call) =>
+            call.InterfaceMethod?.DeclaringType == typeof(IQueueTurnGrain) && call.MethodName == nameof(IQueueTurnGrain.ExchangeAsync)
+            && ofA.Receivers.Made > 0 && ofB.Receivers.Made > 0 && failed.TryAdd(call.Request.GetArgument(0)!, true)
+                ? throw new OutcomeUnknownException("the link broke.") : call.Invoke();
     }
 
     [Theory, InlineData("acknowledged"), InlineData("beginning"), InlineData("end")]
