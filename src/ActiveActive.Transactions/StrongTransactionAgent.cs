@@ -108,7 +108,9 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         foreach (var strong in attempt.Participants.Keys.Where(Enlistment.IsStrong).ToArray()) attempt.Participants.Remove(strong);
         var releasing = Ending.ReleaseAsync(attempt.TransactionId, states);
         if (states.Length > 0) Count("aborted");
-        await _orleans.Value.Abort(attempt);
+        // Orleans' own locks end by themselves, and it fails to abort a committer. That must not hide why the attempt is aborted.
+        await _orleans.Value.Abort(attempt).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return await releasing;
     }
 
@@ -123,9 +125,7 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
         if (states.Length < attempt.Participants.Count)
         {
             var local = attempt.Participants.Keys.First(p => !Enlistment.IsStrong(p));
-            // Orleans fails to abort a committer, which must not hide the reason.
-            await ((Task)AbortAsync(attempt)).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await AbortAsync(attempt);
             var (attribute, remedy) = local.IsPriorityManager()
                 ? ("TransactionCommitter", "Publish an event from the transaction, and call the service in its handler.")
                 : ("TransactionalState", $"Write [StrongState(\"{local.Name}\")] in its place.");

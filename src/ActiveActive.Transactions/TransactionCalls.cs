@@ -51,5 +51,5 @@ internal static class TransactionCalls
     private static OrleansTransactionTransientFailureException? Transient(string id, Exception error) =>
         error is NotOwnerException or OwnerUnreachableException or ArbiterUnreachableException or SiteUnavailableException
             or OverloadedException or TransactionRefusedException { IsTransient: true }
-            ? new(id, error.Message, error) : null;
+            ? TransactionFailures.Transient(id, error) : null;
 }

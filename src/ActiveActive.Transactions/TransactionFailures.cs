@@ -17,10 +17,10 @@ internal static class TransactionFailures
         + (cause is ActiveActiveException { Outcome: CallOutcome.NotApplied } ? $" The cause: {cause.Message}" : string.Empty), cause);
 
     /// <summary>A transient refusal, as the exception that Orleans programs retry on.</summary>
-    public static OrleansTransactionTransientFailureException Transient(TransactionInfo attempt, ActiveActiveException refusal) =>
+    public static OrleansTransactionTransientFailureException Transient(string id, Exception refusal) =>
         refusal is TransactionRefusedException { Reason: TransactionRefusal.Contention }
-            ? new OrleansBrokenTransactionLockException(attempt.Id, refusal.Message, refusal)
-            : new OrleansTransactionTransientFailureException(attempt.Id, refusal.Message, refusal);
+            ? new OrleansBrokenTransactionLockException(id, refusal.Message, refusal)
+            : new OrleansTransactionTransientFailureException(id, refusal.Message, refusal);
 
     /// <summary>Inside a transaction, rejects a state that cannot be locked or rolled back.</summary>
     /// <param name="kind">Its kind, as declared.</param>

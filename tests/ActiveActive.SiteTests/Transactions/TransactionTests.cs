@@ -265,6 +265,15 @@ public sealed class TransactionTests(Bank bank) : IClassFixture<Bank>
     }
 
     [Fact]
+    public async Task Committer_BesideStrongState_IsRefusedByName()
+    {
+        var refusal = await RefusedAsync(bank.KeyAt(A), A.Grains.GetGrain<ICommitting>(bank.KeyAt(A)).Ring);
+
+        Assert.Contains("[TransactionCommitter(\"Till\")] of test.committing/", refusal.Message, StringComparison.Ordinal);
+        Assert.False(A.Services.GetRequiredKeyedService<Till>(nameof(Till)).HasRung);
+    }
+
+    [Fact]
     public async Task Transaction_TooLarge_IsRefusedAndSaysWhichLimit()
     {
         string[] many = [.. Enumerable.Range(0, MostStates).Select(_ => bank.KeyAt(B))];

@@ -72,6 +72,29 @@ public interface ILocalAccount : IAccount;
 public sealed class LocalAccount([TransactionalState("balance", "accounts")] ITransactionalState<Balance> balance)
     : Account(balance), ILocalAccount;
 
+[Alias("test.ICommitting")]
+public interface ICommitting : IGrainWithStringKey
+{
+    [Transaction(TransactionOption.Join), Alias("Ring")]
+    Task Ring();
+}
+
+[GrainType("test.committing"), Reentrant, SiteLocal]
+public sealed class CommittingGrain([TransactionCommitter(nameof(Till), "accounts")] ITransactionCommitter<Till> till) : Grain, ICommitting
+{
+    public Task Ring() => till.OnCommit(new Till());
+}
+
+/// <summary>A service outside Orleans, and what a transaction does with it.</summary>
+[GenerateSerializer, Alias("test.Till")]
+public sealed class Till : ITransactionCommitOperation<Till>
+{
+    [Id(0)]
+    public bool HasRung { get; private set; }
+
+    public Task<bool> Commit(Guid transactionId, Till service) => Task.FromResult(service.HasRung = true);
+}
+
 /// <summary>A grain with states of every other kind.</summary>
 [Alias("test.IMixed")]
 public interface IMixed : IGrainWithStringKey

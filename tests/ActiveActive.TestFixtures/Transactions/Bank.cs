@@ -41,7 +41,7 @@ public sealed class Bank : IAsyncLifetime
     {
         Sites = await TwoSites.StartAsync(
             silo => silo.UseTransactions().AddMemoryGrainStorage("accounts").AddIncomingFault(InvokeAsync)
-                .AddOutgoingFault(call => Outgoing(call))
+                .AddOutgoingFault(call => Outgoing(call)).ConfigureServices(services => services.AddKeyedSingleton<Till>(nameof(Till)))
                 .Configure<TransactionalStateOptions>(o => o.LockTimeout = o.LockAcquireTimeout = o.PrepareTimeout = LastResort.Limit),
             _options);
         await MoveAsync(group => group % 2 == 0 ? Sites.A : Sites.B);

@@ -85,7 +85,7 @@ internal sealed class StrongRedirects(
         else if (call.Request is not TransactionRequestBase { TransactionInfo: { } attempt })
             throw Addressee.Of(context) is var target && missing.IsMisplaced(target) ? told : strong.BeforeCall(context.TargetId, told);
         else context.Response = StrongRefusals.ResponseTo(
-            call.Request, refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt, told));
+            call.Request, refusal is NotOwnerException ? refusal : TransactionFailures.Transient(attempt.Id, told));
     }
 
     private static NotOwnerException RedirectTo(GroupId group, GroupLocation owner) =>

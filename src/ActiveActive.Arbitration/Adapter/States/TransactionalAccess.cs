@@ -41,7 +41,7 @@ internal sealed class TransactionalAccess<T>(IGrainContext grain, IStrongFacet s
         }
         catch (ActiveActiveException refusal)
         {
-            throw TransactionFailures.Transient(attempt, refusal.ForCallers());
+            throw TransactionFailures.Transient(attempt.Id, refusal.ForCallers());
         }
 
         var enlisted = Enlistment.ToParticipant(grain.GrainReference, state.Name, holder.Grant);
