@@ -34,3 +34,14 @@ public interface IAgreedDocumentGrain : IGrainWithStringKey
 /// <param name="Content">The bytes; null if there are none or the caller has them.</param>
 [GenerateSerializer, Immutable, Alias("aa.AgreedDocument")]
 public sealed record AgreedDocument([property: Id(0)] long Revision, [property: Id(1)] byte[]? Content);
+
+/// <summary>Where the arbiter has the agreed documents, each in numbered parts.</summary>
+internal static class AgreedKeys
+{
+    public const string Root = "agreed/";
+    public const string TrafficPolicy = "traffic-policy";
+
+    public static string RootOf(string document) => $"{Root}{document}/";
+
+    public static string PartOf(string document, int number) => $"{RootOf(document)}{number:d2}";
+}

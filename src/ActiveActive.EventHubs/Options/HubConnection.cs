@@ -1,3 +1,4 @@
+using ActiveActive.Security;
 using Confluent.Kafka;
 
 namespace ActiveActive.EventHubs.Options;
@@ -56,7 +57,7 @@ internal sealed class HubConnection
         // A CA or a certificate is useless without TLS, so setting either implies it. So does a password that leaves the machine.
         var isTls = azure is { IsEmulator: false } || !string.IsNullOrEmpty(options.AuthorityFile)
             || !string.IsNullOrEmpty(options.CertificateFile)
-            || (azure is null && userName is not null && !servers.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback));
+            || (azure is null && userName is not null && !servers.Split(',', StringSplitOptions.TrimEntries).All(HostNames.IsLoopback));
         var protocol = options.SecurityProtocol ?? (isTls, userName) switch
         {
             (true, not null) => SecurityProtocol.SaslSsl,
@@ -94,8 +95,6 @@ internal sealed class HubConnection
     }
 
     public override string ToString() => $"{Hub} on {Servers}";
-
-    private static bool IsLoopback(string server) => Uri.TryCreate($"tcp://{server}", UriKind.Absolute, out var url) && url.IsLoopback;
 }
 
 /// <summary>The parts of an Event Hubs connection string that the Kafka endpoint needs. The string itself is the password.</summary>

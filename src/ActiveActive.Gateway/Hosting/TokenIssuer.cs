@@ -79,7 +79,7 @@ internal sealed record TokenIssuer(
 
     /// <summary>Plain text is never allowed: an attacker who swaps the issuer's keys in transit could impersonate anybody.</summary>
     private static bool IsSafe(string address) => Uri.TryCreate(address, UriKind.Absolute, out var url)
-        && (url.Scheme == Uri.UriSchemeHttps || (url.Scheme == Uri.UriSchemeHttp && PlainTextRule.IsLoopback(url.Host)));
+        && (url.Scheme == Uri.UriSchemeHttps || (url.Scheme == Uri.UriSchemeHttp && HostNames.IsLoopback(url.Host)));
 
     /// <summary>Where the framework looks for settings of schemes; an application may have some of its own.</summary>
     private sealed class FrameworkSettings(IConfiguration configuration) : IAuthenticationConfigurationProvider

@@ -1,4 +1,4 @@
-using System.Net;
+using ActiveActive.Security;
 
 namespace ActiveActive.Operations;
 
@@ -10,11 +10,6 @@ internal sealed class PlainTextRule(string allowed, ConfigurationProblems proble
     private const string Placeholder = "change-me";
 
     private readonly string[] _allowed = allowed.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    /// <summary>Whether a host, with or without a port, is this machine's loopback or a Unix socket.</summary>
-    public static bool IsLoopback(string host) =>
-        IPEndPoint.TryParse(host, out var address) ? IPAddress.IsLoopback(address.Address)
-        : host.StartsWith('/') || host.Split(':')[0].Equals("localhost", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Rejects the example file's well-known key on a listener that others can reach.</summary>
     /// <exception cref="ConfigurationException">It is that key.</exception>
@@ -33,7 +28,7 @@ internal sealed class PlainTextRule(string allowed, ConfigurationProblems proble
     /// <param name="remedy">How to make it so.</param>
     public void Check(string key, string value, IEnumerable<string> hosts, bool isTls, string remedy)
     {
-        if (hosts.All(IsLoopback)) return;
+        if (hosts.All(HostNames.IsLoopback)) return;
         if (value.Contains($"password={Placeholder}", StringComparison.OrdinalIgnoreCase))
             problems.AddSecret(key, value, $"has the example's password ({Placeholder}…), which is public: change it.");
         if (isTls) return;

@@ -8,7 +8,7 @@ namespace ActiveActive.Traffic;
 /// </summary>
 internal sealed class AgreedPolicy(IMultiClusterClient clusters, TimeProvider time)
 {
-    private readonly AgreedContent _document = new(clusters, "traffic-policy", time);
+    private readonly AgreedContent _document = new(clusters, AgreedKeys.TrafficPolicy, time);
     private volatile Agreement _known = new(0, null);
 
     /// <summary>Why the arbiter is unreachable; null if its last request succeeded.</summary>

@@ -10,9 +10,6 @@ namespace ActiveActive.Operator.Backup;
 /// <summary>What an installation knows about its data, on its way into a backup and out of it (O8).</summary>
 internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Removed, IReadOnlyList<SiteId> Far)
 {
-    /// <summary>Where the arbiter has the numbered parts of the traffic policy.</summary>
-    private const string PolicyRoot = "agreed/traffic-policy/";
-
     public byte[][] Policy { get; private init; } = [];
 
     public byte[]? TakeOvers { get; private init; }
@@ -36,7 +33,8 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
         foreach (var (name, value) in agreed) kinds.TryAdd(name, value);
         var listing = (await arbiter.ViewAsync(cancellationToken).ConfigureAwait(false)).Listing;
         // After the rule on takeovers, which must not be newer than its policy.
-        var policy = (await arbiter.ListAsync(PolicyRoot, cancellationToken).ConfigureAwait(false)).RequireEntries();
+        var policy = (await arbiter.ListAsync(AgreedKeys.RootOf(AgreedKeys.TrafficPolicy), cancellationToken).ConfigureAwait(false))
+            .RequireEntries();
         return new(kinds, [.. ListedSites.RemovedIn(listing)], new SiteChanges(listing).Followers)
         {
             WasExported = listing.Any(entry => entry.Key == OwnershipKeys.Export),
@@ -75,7 +73,8 @@ internal sealed record BackupNotes(Dictionary<string, string> Kinds, SiteId[] Re
             await arbiter.PutOnceAsync(OwnershipKeys.TakeOvers, rule, cancellationToken).ConfigureAwait(false);
         if (backup.Policy is not { } parts) return;
         var all = parts.Index().Aggregate(
-            ArbiterTransaction.Empty, (change, part) => change.Put($"{PolicyRoot}{part.Index:d2}", ArbiterRevision.Absent, part.Item));
+            ArbiterTransaction.Empty,
+            (change, part) => change.Put(AgreedKeys.PartOf(AgreedKeys.TrafficPolicy, part.Index), ArbiterRevision.Absent, part.Item));
         (await arbiter.CommitAsync(all, cancellationToken).ConfigureAwait(false)).RequireKnown();
     }
 }

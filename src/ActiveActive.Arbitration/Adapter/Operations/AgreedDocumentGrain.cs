@@ -14,7 +14,7 @@ internal sealed class AgreedDocumentGrain(IServiceProvider services) : Grain, IA
 
     private IArbiter Arbiter => _arbiter ?? throw new ArbiterUnreachableException("the silos of this site have no arbiter.");
 
-    private string Root => $"agreed/{this.GetPrimaryKeyString()}/";
+    private string Root => AgreedKeys.RootOf(this.GetPrimaryKeyString());
 
     /// <inheritdoc/>
     public async Task<AgreedDocument> ReadAsync(long known)
@@ -42,5 +42,5 @@ internal sealed class AgreedDocumentGrain(IServiceProvider services) : Grain, IA
         return made.RequireKnown() ? made.Revision.Value : null;
     }
 
-    private string Part(int number) => $"{Root}{number:d2}";
+    private string Part(int number) => AgreedKeys.PartOf(this.GetPrimaryKeyString(), number);
 }

@@ -9,7 +9,7 @@ namespace ActiveActive.Arbitration;
 /// </summary>
 internal static class ArbiterMirror
 {
-    private static readonly string[] Prefixes = [OwnershipKeys.Root, "stores/", "agreed/", DataNotes.Root];
+    private static readonly string[] Prefixes = [OwnershipKeys.Root, "stores/", AgreedKeys.Root, DataNotes.Root];
 
     /// <summary>Stands for all sessions of a site, which stays on the list through it.</summary>
     private static readonly byte[] Ended = OwnershipRecords.Encode(new SessionRecord("", 0, IsTombstone: true) { TakesFormatTwo = true });
