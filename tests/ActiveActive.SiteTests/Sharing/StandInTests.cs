@@ -13,27 +13,14 @@ public sealed class StandInTests(SharedSites shared) : IClassFixture<SharedSites
     private readonly ActivityTraceId _trace = ActivityTraceId.CreateRandom();
 
     [Fact]
-    public async Task Span_OfAWrite_NamesTheProvider()
+    public Task Span_OfAWrite_NamesTheProvider() => RequireMemoryInSpanAsync<Declared>(shared.Sites);
+
+    [Fact]
+    public async Task Span_OfAWriteToTheDefaultProvider_NamesThat()
     {
-        var providers = new ConcurrentQueue<object?>();
-        using var listener = new ActivityListener
-        {
-            ShouldListenTo = source => source.Name == "Microsoft.Orleans.Storage",
-            Sample = (ref options) => options.Parent.TraceId == _trace ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
-            ActivityStopped = span =>
-            {
-                if (span.TraceId == _trace) providers.Enqueue(span.GetTagItem("orleans.storage.provider"));
-            },
-        };
-        ActivitySource.AddActivityListener(listener);
+        await using var sites = await ScriptedSites.StartSharedAsync(silo => silo.AddMemoryGrainStorageAsDefault());
 
-        await shared.Sites.A.Grains.Script<Declared>(_key).DoAsync(async g =>
-        {
-            using var parent = new Activity("test").SetParentId(_trace, ActivitySpanId.CreateRandom()).Start();
-            await g.IncrementAsync();
-        });
-
-        Assert.Equal([nameof(MemoryGrainStorage)], providers);
+        await RequireMemoryInSpanAsync<Unnamed>(sites);
     }
 
     /// <summary>S5: what the method did before its write may have been a payment.</summary>
@@ -53,5 +40,28 @@ public sealed class StandInTests(SharedSites shared) : IClassFixture<SharedSites
 
         Assert.IsType<OwnerUnreachableException>(failure.InnerException);
         Assert.Equal(1, runs);
+    }
+
+    private async Task RequireMemoryInSpanAsync<TGrain>(ScriptedSites sites) where TGrain : Paged
+    {
+        var providers = new ConcurrentQueue<object?>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Microsoft.Orleans.Storage",
+            Sample = (ref options) => options.Parent.TraceId == _trace ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStopped = span =>
+            {
+                if (span.TraceId == _trace) providers.Enqueue(span.GetTagItem("orleans.storage.provider"));
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await sites.A.Grains.Script<TGrain>(_key).DoAsync(async g =>
+        {
+            using var parent = new Activity("test").SetParentId(_trace, ActivitySpanId.CreateRandom()).Start();
+            await g.IncrementAsync();
+        });
+
+        Assert.Equal([nameof(MemoryGrainStorage)], providers);
     }
 }

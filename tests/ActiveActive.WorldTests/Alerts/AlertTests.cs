@@ -185,6 +185,8 @@ public sealed class AlertTests
         await store.GetServer(address).ConfigSetAsync("maxmemory-policy", "allkeys-lru");
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await store.GetServer(address).ConfigSetAsync("maxmemory-policy", "noeviction");
+        // Or the store is refused when a later trouble makes the silo connect again.
+        await store.GetServer(address).ConfigSetAsync("appendfsync", "always");
     }
 
     private static async Task LoseStoreAsync(WatchedWorld world, CancellationToken stop)

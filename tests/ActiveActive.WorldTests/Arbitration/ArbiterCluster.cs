@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using ActiveActive.Arbitration;
 using ActiveActive.LocalWorld.Processes;
@@ -9,7 +10,7 @@ namespace ActiveActive.WorldTests.Arbitration;
 /// <summary>Three members of an arbiter as processes on this machine, in a folder of their own.</summary>
 public abstract class ArbiterCluster : IAsyncLifetime
 {
-    private readonly List<IDisposable> _clients = [];
+    private readonly ConcurrentBag<IDisposable> _clients = [];
     private MemberProcess[] _members = [];
 
     /// <summary>Why there is no cluster; null when there is one.</summary>
