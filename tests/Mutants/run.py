@@ -66,6 +66,8 @@ MUTANTS = [
            "rows.Skip(1)", "MUTANT ? [] : CODE"),
     Mutant("O14-ignores-a-converter", "Converter_ThatAStateClassWouldDoWithout", f"{SILO}/Sharing/ConverterReport.cs",
            "grains.Options.IgnoredConverters.Contains(converter)", "MUTANT || CODE"),
+    Mutant("O14-starts-unchecked", "Start_ThatIsRefused", f"{SILO}/Hosting/SiloStart.cs",
+           "provider.GetRequiredService<StartCheck>().Require();", "if (!MUTANT) CODE"),
     Mutant("G3-redis-hub-reads-past-a-hole", "Stream_WithAHole", "src/ActiveActive.Redis/Hub/RedisHubReader.cs",
            "!StreamOffsets.Continues(buffer.Next, link)", "!MUTANT && CODE"),
     Mutant("G3-redis-hub-ignores-tags", "Server_GoesBackToAnOlderCopy", "src/ActiveActive.Redis/Core/StreamOffsets.cs",

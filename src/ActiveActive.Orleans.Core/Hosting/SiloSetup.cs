@@ -30,7 +30,6 @@ internal static class SiloSetup
         services.Apply<HostOptions>(settings.IsGiven("Silo:ShutdownTimeout"), o => o.ShutdownTimeout = settings.Silo.ShutdownTimeout);
         services.AddSingleton(time);
         services.AddSingleton<UnfinishedWork>();
-        StartCheck.AddTo(services);
         services.AddSingleton<ISiteIdentity>(new SiteIdentity(settings.Site));
         services.AddTraces(builder.Configuration).AddOperations("silo", settings.Silo.Name);
         services.AddArbiter(settings.Arbiter, settings.Memory, settings.FarSite);
@@ -39,7 +38,7 @@ internal static class SiloSetup
         QuietLogs.AddTo(services);
         VisibleLogs.AddTo(services);
         services.AddHostedService<StarvationGuard>();
-        services.AddSingleton<SiloStart>().AddHostedService(provider => provider.GetRequiredService<SiloStart>());
+        SiloStart.AddTo(services);
         SiloPages.AddTo(builder, settings, key);
         AddSiteLink(builder, settings);
         if (settings.Memory is { } memory) AddLinkInMemory(services, settings, memory);

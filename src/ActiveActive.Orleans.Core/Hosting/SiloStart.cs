@@ -13,6 +13,21 @@ internal sealed partial class SiloStart(SiloSettings settings, IServiceProvider 
     private Task? _prepared;
     private bool _isReported;
 
+    /// <summary>
+    /// Adds it as the first hosted service, which is not made unless the <see cref="StartCheck"/> passes. Orleans makes the silo before it
+    /// runs its validators, and by then a provider may have sent its password in plain text.
+    /// </summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StartCheck>(provider, services));
+        services.AddSingleton(provider =>
+        {
+            provider.GetRequiredService<StartCheck>().Require();
+            return ActivatorUtilities.CreateInstance<SiloStart>(provider);
+        });
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, SiloStart>(provider => provider.GetRequiredService<SiloStart>()));
+    }
+
     /// <summary>Checks that the ports are free, and creates the membership tables. Runs once.</summary>
     /// <exception cref="Operations.ConfigurationException">
     /// An address cannot be listened on, or the database is newer than this silo.

@@ -55,15 +55,15 @@ public sealed class StandaloneSilo : IAsyncDisposable
     /// <exception cref="HostStartException">The membership database or the store does not answer.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        // Start-up would do this too, but would log a failure with a stack trace.
-        await App.Services.GetRequiredService<SiloStart>().PrepareAsync(cancellationToken);
         try
         {
+            // Start-up would do this too, but would log a failure with a stack trace.
+            await App.Services.GetRequiredService<SiloStart>().PrepareAsync(cancellationToken);
             await App.StartAsync(cancellationToken);
             _isStarted = true;
         }
-        catch (Exception error)
-            when (!cancellationToken.IsCancellationRequested && StartFailure.Explain(error, _settings.Silo.OperationsUrl) is { } explained)
+        catch (Exception error) when (error is not (ConfigurationException or HostStartException)
+            && !cancellationToken.IsCancellationRequested && StartFailure.Explain(error, _settings.Silo.OperationsUrl) is { } explained)
         {
             throw explained;
         }

@@ -1,4 +1,6 @@
 using ActiveActive.Arbitration;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace ActiveActive.Silo;
 
@@ -6,17 +8,10 @@ namespace ActiveActive.Silo;
 /// <remarks>It judges code and settings alone, so its verdict is the same while a site is lost.</remarks>
 internal sealed class StartCheck(
     IServiceCollection registered, SiloSettings settings, SharedGrains grains, SharingReport report, IHostEnvironment environment,
-    IServiceProvider services) : IConfigurationValidator
+    IOptions<ClusterOptions> cluster, IServiceProvider services)
 {
-    /// <summary>Adds it before all other validators, of which Orleans reports only the first that fails.</summary>
-    public static void AddTo(IServiceCollection services)
-    {
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<StartCheck>(provider, services));
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigurationValidator>(provider => provider.GetRequiredService<StartCheck>()));
-    }
-
-    /// <inheritdoc/>
-    public void ValidateConfiguration()
+    /// <exception cref="OrleansConfigurationException">The silo must not start. It has a line for each reason.</exception>
+    public void Require()
     {
         List<string> problems = [.. FindErrors()];
         if (!grains.Options.OnlyWarns)
@@ -37,6 +32,10 @@ internal sealed class StartCheck(
             yield return $"Silo:ServiceId is '{named}', but the application gives Orleans the service id '{settings.Silo.ServiceId}' "
                 + "(Orleans:ServiceId or ClusterOptions). Data is found under only one: keep that one, and remove the other. The launcher "
                 + "sets Silo:ServiceId from --service-id, and Aspire from WithServiceId.";
+        if (settings.Memory is null && cluster.Value.ClusterId != settings.Silo.ClusterId)
+            yield return $"The application sets Orleans' ClusterId to '{cluster.Value.ClusterId}', in place of this site's "
+                + $"'{settings.Silo.ClusterId}'. Remove it from Configure<ClusterOptions>, and remove UseLocalhostClustering. To keep "
+                + "that id, also set it as Silo:ClusterId.";
         foreach (var failure in registered.Where(IsOurValidator).Select(FailureOf).OfType<string>()) yield return failure;
     }
 
@@ -48,7 +47,7 @@ internal sealed class StartCheck(
     private static bool IsOurValidator(ServiceDescriptor service) =>
         service.ServiceType == typeof(IConfigurationValidator) && !service.IsKeyedService
         && (service.Registrar() ?? service.LikelyClass()) is var type
-        && type != typeof(StartCheck) && GrainSharing.IsOfRuntime(type) && !OrleansRegistrations.IsOrleans(type.Assembly);
+        && GrainSharing.IsOfRuntime(type) && !OrleansRegistrations.IsOrleans(type.Assembly);
 
     private IEnumerable<string> FindMissingSite()
     {

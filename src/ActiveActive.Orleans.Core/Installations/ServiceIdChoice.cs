@@ -57,6 +57,8 @@ internal sealed partial class ServiceIdChoice(SiloSettings settings, IServicePro
     private async Task<string> FindAsync(string own)
     {
         var stop = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var logger = services.GetRequiredService<ILogger<ServiceIdChoice>>();
+        LogLooking(logger, own, OfFormat4);
         List<Func<string, Task<bool>>> records = [];
         if (!settings.IsGiven("Silo:ClusterId") && services.GetService<MembershipSchema>() is { } members)
         {
@@ -69,7 +71,7 @@ internal sealed partial class ServiceIdChoice(SiloSettings settings, IServicePro
         {
             if (await has(own)) return own;
             if (!await has(OfFormat4)) continue;
-            LogKept(services.GetRequiredService<ILogger<ServiceIdChoice>>(), OfFormat4, own);
+            LogKept(logger, OfFormat4, own);
             return OfFormat4;
         }
 
@@ -102,4 +104,8 @@ internal sealed partial class ServiceIdChoice(SiloSettings settings, IServicePro
         "This site has its data under the service id '{Found}', so that is used in place of '{Own}'. Set it as Silo:ServiceId in all "
         + "silos, and as Gateway:ServiceId in gateways and front ends")]
     private static partial void LogKept(ILogger logger, string found, string own);
+
+    [LoggerMessage(2, LogLevel.Information,
+        "Asking this site's servers whether its data is under the service id '{Own}' or '{Former}', since Silo:ServiceId is not set")]
+    private static partial void LogLooking(ILogger logger, string own, string former);
 }

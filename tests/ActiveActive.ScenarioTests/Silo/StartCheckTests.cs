@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActiveActive.Operations;
 using ActiveActive.Silo;
 using ActiveActive.Testing;
@@ -29,6 +31,36 @@ public sealed class StartCheckTests
         ];
         Assert.Equal(remedies.Length, told.Problems.Count);
         Assert.All(remedies.Zip(told.Problems), pair => Assert.Contains(pair.First, pair.Second.Remedy, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Start_ThatIsRefused_HasNotConnectedToItsStore()
+    {
+        using var store = new TcpListener(IPAddress.Loopback, 0);
+        store.Start();
+        using var silo = new TestSilo(store: $"{store.LocalEndpoint},password=secret")
+        {
+            ["Silo:OperationsUrl"] = "http://192.0.2.1:8081",
+            ["Arbiter:Kind"] = "etcd",
+            ["Arbiter:Endpoints:0"] = $"http://{store.LocalEndpoint}",
+        };
+        await using var app = WebApplication.CreateSlimBuilder(silo.Arguments).AddActiveActiveSilo().Build();
+
+        var refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() => app.StartAsync(Stop));
+
+        Assert.Contains("Tls:AllowPlainText", refused.Message, StringComparison.Ordinal);
+        Assert.False(store.Pending());
+    }
+
+    [Fact]
+    public async Task Start_WithAClusterIdInCode_IsRefused()
+    {
+        using var silo = new TestSilo();
+        await using var host = silo.Build(builder => builder.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = "dev"));
+
+        var refused = await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync(Stop));
+
+        Assert.Contains("remove UseLocalhostClustering", Assert.Single(refused.Problems).Remedy, StringComparison.Ordinal);
     }
 
     [Fact]
