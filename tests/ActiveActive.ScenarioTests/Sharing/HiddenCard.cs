@@ -23,6 +23,22 @@ internal sealed class TwiceHiddenCard
     public DayOfWeek Due { get; set; }
 }
 
+internal sealed class HiddenKey
+{
+    [System.Text.Json.Serialization.JsonConverter(typeof(HidingKeysInStateClasses))]
+    public Guid Key { get; set; }
+}
+
+internal sealed class HidingKeysInStateClasses : System.Text.Json.Serialization.JsonConverter<Guid>
+{
+    public override Guid Read(
+        ref System.Text.Json.Utf8JsonReader reader, Type typeToConvert, System.Text.Json.JsonSerializerOptions options) =>
+        new(reader.GetBytesFromBase64());
+
+    public override void Write(System.Text.Json.Utf8JsonWriter writer, Guid value, System.Text.Json.JsonSerializerOptions options) =>
+        writer.WriteBase64StringValue(value.ToByteArray());
+}
+
 internal class Hiding : JsonConverter
 {
     public override bool CanConvert(Type objectType) => objectType == typeof(Guid);

@@ -92,8 +92,10 @@ public sealed class SharingReportTests
         Assert.Empty(Warnings(await ReadAsync(grain, $"{Strong} IgnoredConverters:0={converter}", Add)));
     }
 
-    [Theory, InlineData(typeof(SharedCard)), InlineData(typeof(StrongCardWithBoth))]
-    public async Task Converter_ThatIsUsedOrHasATwin_IsNotWarnedOf(Type grain) => Assert.Empty(Warnings(await ReadAsync(grain, Strong)));
+    [Theory, InlineData(typeof(SharedCard)), InlineData(typeof(StrongCardWithBoth)), InlineData(typeof(StrongKeyWithBoth))]
+    public async Task Converter_ThatIsUsedOrHasATwin_IsNotWarnedOf(Type grain) => Assert.Empty(Warnings(await ReadAsync(
+        grain, Strong,
+        silo => silo.Configure<OrleansJsonSerializerOptions>(json => json.JsonSerializerSettings.Converters.Add(new HidingKeys())))));
 
     [Fact]
     public async Task Provider_ThatCanBeListed_NeedsNoSetting() =>
@@ -212,6 +214,8 @@ public sealed class SharingReportTests
     private sealed record StrongCardWithBoth([StrongState("card")] IPersistentState<TwiceHiddenCard> Card);
 
     private sealed record StrongKey([StrongState("key")] IPersistentState<List<Guid>> Key);
+
+    private sealed record StrongKeyWithBoth([StrongState("key")] IPersistentState<HiddenKey> Key);
 
     private sealed record ImportedPouch([StrongState("pouch", ImportFrom = "own")] IPersistentState<Pouch> Pouch);
 

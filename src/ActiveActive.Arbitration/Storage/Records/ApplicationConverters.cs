@@ -20,7 +20,7 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
     /// <summary>A generic class can have members of ever longer types.</summary>
     private const int LongestName = 1000;
 
-    private static readonly ConcurrentDictionary<Type, HashSet<Type>> Reaches = new();
+    private static readonly ConcurrentDictionary<(Type State, bool SkipsShaped), HashSet<Type>> Reaches = new();
 
     private readonly ConcurrentDictionary<Type, bool> _known = new();
     private readonly JsonSerializerSettings? _settings = SettingsOf(serializer);
@@ -33,7 +33,7 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
     public static IEnumerable<Type> IgnoredIn(Type state, JsonSerializerSettings settings) => MembersIn(state)
         .Where(member => member.CustomAttributes.Any() && !IsShapedInStateClass(member))
         .SelectMany(member => Attribute.GetCustomAttributes(member).Select(ConverterOf))
-        .Concat(ConvertersIn(settings, state).Where(one => !IsShapedInStateClass(one.Taken)).Select(one => one.Converter))
+        .Concat(ConvertersOf(settings, ReachOf(state, skipsShaped: true).Where(type => !IsShapedInStateClass(type))))
         .Append(settings.ContractResolver?.GetType())
         .OfType<Type>().Where(IsOfApplication);
 
@@ -41,7 +41,7 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
     public bool ApplyTo(Type state) => _known.GetOrAdd(
         state,
         static (type, settings) => settings is null || IsOfApplication(settings.ContractResolver?.GetType())
-            || ConvertersIn(settings, type).Any() || MembersIn(type).Any(IsShaped),
+            || ConvertersOf(settings, ReachOf(type)).Any() || MembersIn(type).Any(IsShaped),
         _settings);
 
     private static T? FieldOf<T>(object? holder) where T : class =>
@@ -73,13 +73,11 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
     private static IEnumerable<MemberInfo> MembersIn(Type state) => ReachOf(state).Where(IsOfApplication)
         .SelectMany(type => type.GetMembers(Declared).Where(member => member is not Type).Prepend(type));
 
-    /// <summary>The application's converters among the settings, each with a type that it takes.</summary>
-    private static IEnumerable<(Type Converter, Type Taken)> ConvertersIn(JsonSerializerSettings settings, Type state) =>
+    /// <summary>The application's converters among the settings that take any of these types.</summary>
+    private static IEnumerable<Type> ConvertersOf(JsonSerializerSettings settings, IEnumerable<Type> types) =>
         from converter in settings.Converters
-        where IsOfApplication(converter.GetType())
-        from type in ReachOf(state)
-        where !type.ContainsGenericParameters && converter.CanConvert(type)
-        select (converter.GetType(), type);
+        where IsOfApplication(converter.GetType()) && types.Any(type => !type.ContainsGenericParameters && converter.CanConvert(type))
+        select converter.GetType();
 
     private static Type?[] TypesIn(Assembly assembly)
     {
@@ -94,16 +92,19 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
     }
 
     /// <summary>The types of its members, its base class, and the derived classes that may stand in its place.</summary>
-    private static IEnumerable<Type?> PartsOf(Type type, Assembly ofState) =>
+    private static IEnumerable<Type?> PartsOf(Type type, Assembly ofState, Func<MemberInfo, bool> counts) =>
     [
         type.BaseType,
-        .. type.GetFields(Declared).Select(field => field.FieldType),
-        .. type.GetProperties(Declared).Select(property => property.PropertyType),
+        .. type.GetFields(Declared).Where(field => !field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal) && counts(field))
+            .Select(field => field.FieldType),
+        .. type.GetProperties(Declared).Where(property => counts(property)).Select(property => property.PropertyType),
         .. type.IsSealed ? [] : TypesIn(type.Assembly).Union(TypesIn(ofState)).Where(type.IsAssignableFrom),
     ];
 
     /// <summary>A class, and the types of all that it can hold.</summary>
-    private static HashSet<Type> ReachOf(Type state) => Reaches.GetOrAdd(state, static state =>
+    /// <param name="state">The class.</param>
+    /// <param name="skipsShaped">Whether to leave out the members of which the application has said what a state class stores.</param>
+    private static HashSet<Type> ReachOf(Type state, bool skipsShaped = false) => Reaches.GetOrAdd((state, skipsShaped), _ =>
     {
         var seen = new HashSet<Type>();
         var open = new Stack<Type?>([state]);
@@ -113,7 +114,7 @@ internal sealed class ApplicationConverters(JsonGrainStorageSerializer serialize
             if (type.IsAssignableTo(typeof(IAddressable))) continue;
             foreach (var part in type.GenericTypeArguments.Append(type.GetElementType())) open.Push(part);
             if (!IsOfApplication(type)) continue;
-            foreach (var part in PartsOf(type, state.Assembly)) open.Push(part);
+            foreach (var part in PartsOf(type, state.Assembly, member => !skipsShaped || !IsShapedInStateClass(member))) open.Push(part);
         }
 
         return seen;
