@@ -41,7 +41,9 @@ internal static class StartupHook
             var start = services.GetRequiredService<StartCheck>();
             if (start.FindErrors().ToArray() is [_, ..] errors)
                 return CheckResult.Failure(string.Join(Environment.NewLine, errors.Concat(start.FindWarnings())));
-            var result = CheckResult.Of([.. report.Entries.Select(entry => (entry.Kind, entry.Name, entry.How, entry.Warning))]);
+            var id = new SharingEntry(
+                "id", services.GetRequiredService<SiloSettings>().Silo.ServiceId, "the service id, by which providers find your data");
+            var result = CheckResult.Of([.. report.Entries.Prepend(id).Select(one => (one.Kind, one.Name, one.How, one.Warning))]);
             return result with { Facts = () => FactsOf(services) };
         }
         catch (Exception error) when (error is OrleansConfigurationException or StrongStateSetupException)

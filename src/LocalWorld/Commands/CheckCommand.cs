@@ -34,7 +34,7 @@ internal static partial class CheckCommand
         var command = new Command(
             "check",
             "Say how an application's grains and providers would be shared between two sites. Runs its code up to Build(), and starts no "
-            + "silo. Exit code 0: no warnings; 2: warnings, which stop a start; 1: it could not be checked.")
+            + "silo. Exit code 0: no warnings; 2: warnings, which stop a start; 1: an error stops it, or the check.")
         { program, settings, environment, timeout };
         command.SetAction(async (parsed, _) =>
         {
@@ -43,7 +43,7 @@ internal static partial class CheckCommand
                 path, parsed.GetValue(settings) ?? [], parsed.GetValue(environment), TimeSpan.FromSeconds(parsed.GetValue(timeout)));
             if (code == Failed)
                 await parsed.InvocationConfiguration.Error.WriteLineAsync(
-                    $"cannot check '{path}': {text.TrimEnd()}", CancellationToken.None);
+                    $"'{path}' does not pass: {text.TrimEnd()}", CancellationToken.None);
             else await parsed.InvocationConfiguration.Output.WriteAsync(text, CancellationToken.None);
             return code;
         });
