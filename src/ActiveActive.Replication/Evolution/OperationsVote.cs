@@ -20,12 +20,13 @@ internal sealed class OperationsVote(SiteVotes votes, StoreConnection connection
 
     public bool IsPassed => _isPassed;
 
-    /// <summary>Begins with what the store has noted, before this silo registers its site.</summary>
+    /// <summary>Reads what is noted, before this silo registers its site.</summary>
+    /// <remarks>The note is written before a site is registered, so it is read after the sites.</remarks>
     /// <exception cref="ActiveActiveException">The store did not answer.</exception>
-    public async Task ReadAsync(IReadOnlyDictionary<string, string> notes, CancellationToken cancellationToken)
+    public async Task ReadAsync(CancellationToken cancellationToken)
     {
         if (await registry.ListAsync(cancellationToken) is []) await PassAsync(cancellationToken);
-        else _isPassed = notes.ContainsKey(Note);
+        else _isPassed = (await connection.Store.ReadClassNotesAsync(cancellationToken)).ContainsKey(Note);
     }
 
     // What fails is the store's note, and the next round writes it again.

@@ -60,9 +60,8 @@ internal sealed partial class ReplicationRuntime(
             shard.Vouched = new Lazy<Task>(() => Task.Run(auditor.AskOtherSitesAsync));
         }
 
-        var notes = await store.ReadClassNotesAsync(cancellationToken);
-        await formats.ReadAsync(notes, cancellationToken);
-        await vote.ReadAsync(notes, cancellationToken);
+        await formats.ReadAsync(await store.ReadClassNotesAsync(cancellationToken), cancellationToken);
+        await vote.ReadAsync(cancellationToken);
         await noteKeeper.StartAsync(kinds, cancellationToken);
         await registry.RegisterConfiguredAsync(cancellationToken);
         if (store.Durability < StoreDurability.PowerLoss) LogWeakStore(logger, connection.Site, store.DurabilityName);
