@@ -16,10 +16,11 @@ internal sealed partial class OlderOperations(
     /// <summary>Only grains with more than a ring of operations a day come here.</summary>
     private const int MostWaiting = 100_000;
 
-    /// <summary>A busy grain leaves ids out of one message after another, and one reading of its archive serves them all.</summary>
-    private static readonly TimeSpan BetweenRounds = TimeSpan.FromMilliseconds(250);
+    /// <summary>After so many in a round, the trouble is the site's or the store's, and not one grain's.</summary>
+    private const int MostFailures = 8;
 
-    private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(5);
+    /// <summary>A busy grain leaves ids out of one message after another, and one reading of its archive serves them all.</summary>
+    private static readonly Backoff BetweenRounds = Backoff.FromMilliseconds(250, 5_000);
 
     /// <summary>From when on a site lacks a grain's operations, in ms of Unix time.</summary>
     private readonly ConcurrentDictionary<(string Grain, SiteId Site), long> _waiting = new();
@@ -44,38 +45,47 @@ internal sealed partial class OlderOperations(
     {
         try
         {
-            while (true)
+            var fruitless = 0;
+            for (var round = 0L; ; round++)
             {
                 if (_waiting.IsEmpty) await _wake.WaitAsync(stopping);
-                var hasFailed = false;
-                foreach (var ((grain, site), _) in _waiting)
-                    if (vote.IsPassed && peers.IsConnected(site) && _waiting.TryRemove((grain, site), out var since))
-                        hasFailed |= !await TrySendAsync(grain, site, since, stopping);
-                await Task.Delay(hasFailed ? AfterFailure : BetweenRounds, time, stopping);
+                fruitless = await SendRoundAsync(round, stopping) ? 0 : fruitless + 1;
+                await Task.Delay(BetweenRounds.After(fruitless + 1), time, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            foreach (var (grain, site) in _waiting.Keys) LogNotSent(logger, grain, site, "this silo stops");
+            foreach (var (site, grains) in _waiting.Keys.CountBy(waiting => waiting.Site)) LogLeft(logger, site, grains);
         }
     }
 
     public void Dispose() => _wake.Dispose();
 
-    private async Task<bool> TrySendAsync(string grain, SiteId site, long since, CancellationToken stopping)
+    /// <summary>Tries the waiting grains, each round in another order, so that a few that always fail hold up no others.</summary>
+    /// <returns>Whether any was sent.</returns>
+    private async Task<bool> SendRoundAsync(long round, CancellationToken stopping)
     {
-        try
+        var hasSent = false;
+        Dictionary<SiteId, int> failures = [];
+        foreach (var (grain, site) in _waiting.Keys.OrderBy(waiting => HashCode.Combine(waiting, round)))
         {
-            await SendAsync(grain, site, since, stopping);
-            return true;
+            if (!vote.IsPassed || !peers.IsConnected(site) || failures.GetValueOrDefault(site) >= MostFailures) continue;
+            if (!_waiting.TryRemove((grain, site), out var since)) continue;
+            try
+            {
+                await SendAsync(grain, site, since, stopping);
+                hasSent = true;
+            }
+            catch (Exception error)
+            {
+                Send(grain, site, since);
+                stopping.ThrowIfCancellationRequested();
+                if (failures.TryAdd(site, 1)) LogNotSent(logger, grain, site, error.Message);
+                else failures[site]++;
+            }
         }
-        catch (Exception error)
-        {
-            Send(grain, site, since);
-            stopping.ThrowIfCancellationRequested();
-            LogNotSent(logger, grain, site, error.Message);
-            return false;
-        }
+
+        return hasSent;
     }
 
     private async Task SendAsync(string grain, SiteId site, long since, CancellationToken stopping)
@@ -99,4 +109,8 @@ internal sealed partial class OlderOperations(
     [LoggerMessage(1, LogLevel.Warning,
         "site {Site} lacks older operation ids of '{Key}', so a retry of those would be applied there again: {Reason}")]
     private static partial void LogNotSent(ILogger logger, string key, SiteId site, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning,
+        "this silo stops while site {Site} lacks older operation ids of {Grains} grains, so a retry of those would be applied there again")]
+    private static partial void LogLeft(ILogger logger, SiteId site, int grains);
 }
