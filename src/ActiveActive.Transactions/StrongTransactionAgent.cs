@@ -105,12 +105,12 @@ internal sealed class StrongTransactionAgent : ITransactionAgent
     {
         OnDecided.Value?.Invoke(attempt.TransactionId);
         var states = Enlistment.Of(attempt);
-        foreach (var strong in attempt.Participants.Keys.Where(Enlistment.IsStrong).ToArray()) attempt.Participants.Remove(strong);
+        // Orleans fails to abort a committer, which would hide why the attempt is aborted. Its lock ends by itself.
+        foreach (var other in attempt.Participants.Keys.Where(p => Enlistment.IsStrong(p) || p.IsPriorityManager()).ToArray())
+            attempt.Participants.Remove(other);
         var releasing = Ending.ReleaseAsync(attempt.TransactionId, states);
         if (states.Length > 0) Count("aborted");
-        // Orleans' own locks end by themselves, and it fails to abort a committer. That must not hide why the attempt is aborted.
-        await _orleans.Value.Abort(attempt).ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await _orleans.Value.Abort(attempt);
         return await releasing;
     }
 
