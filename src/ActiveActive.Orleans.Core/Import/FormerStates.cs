@@ -64,7 +64,8 @@ internal sealed class FormerStates(
         catch (Exception error) when (error is ActiveActiveException or FormatException)
         {
             throw new SiteUnavailableException(
-                $"site {site} did not return the former state of {grain}: {error.Message} Nothing was changed. Try again.");
+                $"site {site} did not return the former state of {grain}: {error.Message} Nothing was changed. Try again"
+                + (from is StrongStateAttribute ? "; or set Sharing:Import to OwnSite if each site's storage has all the old data." : "."));
         }
     }
 

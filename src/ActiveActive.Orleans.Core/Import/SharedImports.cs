@@ -63,8 +63,8 @@ internal sealed class SharedImports(
     /// <inheritdoc cref="ReadAsync{T}(FormerState)"/>
     public async Task RequireEqualElsewhereAsync<T>(FormerState state, IGrainState<T> own)
     {
-        foreach (var site in Sites.Skip(1))
-            if (await ReadAsync<T>(site, state) is { } theirs) RequireEqual(state, [(Link.Site, own), (site, theirs)]);
+        await foreach (var theirs in FormerRows.ReadAsync(Sites.Skip(1), site => ReadAsync<T>(site, state)))
+            RequireEqual(state, [(Link.Site, own), theirs]);
     }
 
     /// <summary>What one site has; null if nothing, or only what this site has too.</summary>
