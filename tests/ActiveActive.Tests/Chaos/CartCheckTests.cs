@@ -27,6 +27,23 @@ public sealed class CartCheckTests
     }
 
     [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public async Task RequireAll_WriteSentToTwoSites_HoldsIfItCountsInOneOrBoth(long held, bool holds)
+    {
+        var write = Write(RecordedOutcome.Applied);
+
+        var failure = await FailureAsync(
+            held, shopper => CartCheck.RequireAllAsync(
+                [write, write with { Site = "b" }], new Dictionary<string, Shopper> { ["a"] = shopper },
+                new Polling(TimeProvider.System, TimeSpan.Zero, TimeSpan.Zero), TestContext.Current.CancellationToken));
+
+        Assert.Equal(holds ? null : typeof(StepFailedException), failure?.GetType());
+    }
+
+    [Theory]
     [InlineData(RecordedOutcome.Applied, 1, true)]
     [InlineData(RecordedOutcome.Applied, 0, false)]
     [InlineData(RecordedOutcome.Unknown, 0, true)]

@@ -26,10 +26,10 @@ internal static class CartCheck
     }
 
     /// <summary>
-    /// Retries every write at each site where it is in doubt, which must not apply it twice there. No doubt is left then, so every site
-    /// must converge to exactly one unit per write and acknowledging site.
+    /// Retries every write at each site where it is in doubt, which must not apply it twice there. Every site must then converge to one
+    /// unit for each write. One that was sent to a further site may count there too, if it came before its id (S5).
     /// </summary>
-    /// <returns>How many units the carts hold in each site.</returns>
+    /// <returns>The number of writes.</returns>
     /// <exception cref="StepFailedException">A cart holds something else.</exception>
     public static async Task<int> RequireAllAsync(
         IReadOnlyCollection<ReplicatedOperation> writes, IReadOnlyDictionary<string, Shopper> shoppers, Polling polling,
@@ -38,7 +38,11 @@ internal static class CartCheck
         var inDoubt = writes.Where(w => w.Outcome == RecordedOutcome.Unknown);
         await inDoubt.ForAllAsync(AtOnce, (write, cancel) => shoppers[write.Site].AtHomeAsync(
             (shop, call) => shop.AddToCartAsync(write.Key, CartLoad.Line, call, cancel), cancel, write.Operation), cancellationToken);
-        ReplicatedOperation[] settled = [.. writes.Select(w => w with { Outcome = RecordedOutcome.Applied })];
+        ReplicatedOperation[] settled =
+        [
+            .. writes.GroupBy(w => w.Operation).SelectMany(
+                sent => sent.Select((w, at) => w with { Outcome = at == 0 ? RecordedOutcome.Applied : RecordedOutcome.Unknown })),
+        ];
         foreach (var shopper in shoppers.Values)
         {
             var wrong = await polling.UntilAsync(
@@ -47,7 +51,7 @@ internal static class CartCheck
             PlanRunner.Require(wrong.Count == 0, $"carts are wrong after {polling.Elapsed.TotalSeconds:0} s: {string.Join(' ', wrong)}");
         }
 
-        return settled.Length;
+        return settled.Count(w => w.Outcome == RecordedOutcome.Applied);
     }
 
     private static async Task<SiteState> ReadAsync(ReplicatedOperation[] writes, Shopper shopper, CancellationToken cancellationToken)
