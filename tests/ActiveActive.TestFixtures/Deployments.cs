@@ -9,7 +9,7 @@ internal static class Deployments
 
     /// <summary>With the default choices, and a service id that YAML and Compose would both misread.</summary>
     public static readonly DeploymentPlan Plain = new(
-        "orders", new() { Project = "../Orders.csproj", Silos = 2 }, new("orders: \"$EU\" #1", 64, false, false, false), "Orders.dll", null,
+        "orders", new() { Project = "../Orders.csproj", Silos = 2 }, new("orders: \"$EU\" #1", 64, false, false), "Orders.dll", null,
         "r0");
 
     public static DeploymentPlan With(Func<DeploymentChoices, DeploymentChoices> change) =>

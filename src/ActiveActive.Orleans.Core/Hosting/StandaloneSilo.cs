@@ -62,8 +62,8 @@ public sealed class StandaloneSilo : IAsyncDisposable
             await App.StartAsync(cancellationToken);
             _isStarted = true;
         }
-        catch (Exception error) when (error is not (ConfigurationException or HostStartException)
-            && !cancellationToken.IsCancellationRequested && StartFailure.Explain(error, _settings.Silo.OperationsUrl) is { } explained)
+        catch (Exception error)
+            when (!cancellationToken.IsCancellationRequested && StartFailure.Explain(error, _settings.Silo.OperationsUrl) is { } explained)
         {
             throw explained;
         }

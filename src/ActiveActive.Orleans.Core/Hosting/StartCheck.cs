@@ -13,7 +13,7 @@ internal sealed class StartCheck(
     /// <exception cref="OrleansConfigurationException">The silo must not start. It has a line for each reason.</exception>
     public void Require()
     {
-        List<string> problems = [.. FindErrors()];
+        List<string> problems = [.. FindErrors(isInSite: settings.Memory is null)];
         if (!grains.Options.OnlyWarns)
         {
             problems.AddRange(FindMissingSite());
@@ -24,7 +24,8 @@ internal sealed class StartCheck(
     }
 
     /// <summary>What no setting accepts.</summary>
-    public IEnumerable<string> FindErrors()
+    /// <param name="isInSite">Whether it is judged as a silo of a real site.</param>
+    public IEnumerable<string> FindErrors(bool isInSite)
     {
         foreach (var refusal in settings.Security.Refusals) yield return refusal.ToString();
         var named = settings.Given["Silo:ServiceId"]?.Trim();
@@ -32,7 +33,7 @@ internal sealed class StartCheck(
             yield return $"Silo:ServiceId is '{named}', but the application gives Orleans the service id '{settings.Silo.ServiceId}' "
                 + "(Orleans:ServiceId or ClusterOptions). Data is found under only one: keep that one, and remove the other. The launcher "
                 + "sets Silo:ServiceId from --service-id, and Aspire from WithServiceId.";
-        if (settings.Memory is null && cluster.Value.ClusterId != settings.Silo.ClusterId)
+        if (isInSite && cluster.Value.ClusterId != settings.Silo.ClusterId)
             yield return $"The application sets Orleans' ClusterId to '{cluster.Value.ClusterId}', in place of this site's "
                 + $"'{settings.Silo.ClusterId}'. Remove it from Configure<ClusterOptions>, and remove UseLocalhostClustering. To keep "
                 + "that id, also set it as Silo:ClusterId.";

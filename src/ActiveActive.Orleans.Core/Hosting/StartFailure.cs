@@ -13,9 +13,10 @@ internal static class StartFailure
 {
     private const string Keys = "Silo:OperationsUrl / SiteLink:ListenUrl";
 
-    /// <summary>The error to show the operator; null for an unrecognised failure, which keeps its stack trace.</summary>
+    /// <summary>The error to show the operator; null if it is shown as it is: one of ours, or an unrecognised failure.</summary>
     public static Exception? Explain(Exception error, string operationsUrl)
     {
+        if (error is ConfigurationException or HostStartException) return null;
         var causes = Causes(error).ToArray();
         var socket = causes.OfType<SocketException>().FirstOrDefault()?.SocketErrorCode;
         // The server's own message names the address.

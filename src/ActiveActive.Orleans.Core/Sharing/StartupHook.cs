@@ -4,8 +4,6 @@ using ActiveActive.Operations.Web;
 using ActiveActive.Replication;
 using ActiveActive.Silo;
 using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 
 /// <summary>
 /// Gives <c>activeactive check</c> a silo's <see cref="SharingReport"/>. The runtime calls it only if <c>DOTNET_STARTUP_HOOKS</c> names
@@ -19,7 +17,6 @@ internal static class StartupHook
     private static object FactsOf(IServiceProvider services)
     {
         var settings = services.GetRequiredService<SiloSettings>();
-        var cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value;
         var replicates = services.GetRequiredService<SharedGrains>().Classes.Any(grain => ReplicatedParameters.Of(grain).Any());
         return new
         {
@@ -27,7 +24,6 @@ internal static class StartupHook
             settings.Strong.Groups,
             NeedsHub = settings.Replication.Enabled && (replicates || settings.Streams.Hub.Length > 0),
             UsesEventHubs = settings.Streams.Hub.Length > 0,
-            OverridesCluster = cluster.ClusterId != settings.Silo.ClusterId,
             HasConnections = WebStateReport.HasConnections(services),
             IsWorker = !services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IServer)),
         };
@@ -39,7 +35,7 @@ internal static class StartupHook
         {
             if (services.GetService<SharingReport>() is not { } report) return null;
             var start = services.GetRequiredService<StartCheck>();
-            if (start.FindErrors().ToArray() is [_, ..] errors)
+            if (start.FindErrors(isInSite: true).ToArray() is [_, ..] errors)
                 return CheckResult.Failure(string.Join(Environment.NewLine, errors.Concat(start.FindWarnings())));
             var id = new SharingEntry(
                 "id", services.GetRequiredService<SiloSettings>().Silo.ServiceId, "the service id, by which providers find your data");

@@ -58,9 +58,6 @@ internal sealed partial record DeploymentPlan(
     /// <param name="hasPackage">Whether the published silo has a package of ours.</param>
     public IEnumerable<string> Problems(DeploymentPlan? earlier, Func<string, bool> hasPackage)
     {
-        if (Application.OverridesCluster)
-            yield return "the application sets Orleans' ClusterId itself, which would override that of each site: remove it from "
-                + "Configure<ClusterOptions>, and remove UseLocalhostClustering.";
         if (Application.IsWorker && FrontProgram is null)
             yield return "the silo has no web server, and the gateways need one to forward callers to: name your web application with "
                 + "--front-end, or give the silo one with ConfigureWebHostDefaults.";
@@ -112,8 +109,7 @@ internal sealed partial record DeploymentPlan(
 /// <param name="Groups">Of strong state.</param>
 /// <param name="NeedsHub">Whether it has replicated state or <paramref name="UsesEventHubs"/>.</param>
 /// <param name="UsesEventHubs">Whether it has <c>Streams:Hub</c>.</param>
-/// <param name="OverridesCluster">Whether its code replaces the cluster id of the settings.</param>
-internal sealed record ApplicationFacts(string ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs, bool OverridesCluster)
+internal sealed record ApplicationFacts(string ServiceId, int Groups, bool NeedsHub, bool UsesEventHubs)
 {
     /// <summary>Whether the program that serves its routes has SignalR.</summary>
     public bool HasConnections { get; init; }

@@ -150,7 +150,7 @@ public sealed class DeploymentFolderTests
         };
 
         Assert.Equivalent(
-            new DeploymentPlan("orders", choices, new("eu", 8, true, false, false), "Orders.dll", "Front.dll", "r0"),
+            new DeploymentPlan("orders", choices, new("eu", 8, true, false), "Orders.dll", "Front.dll", "r0"),
             new DeploymentFolder(_path).Earlier, strict: true);
     }
 

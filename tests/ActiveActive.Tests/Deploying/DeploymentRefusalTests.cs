@@ -26,7 +26,6 @@ public sealed class DeploymentRefusalTests
     {
         ["change it back"] = Plain with { Application = Plain.Application with { ServiceId = "other" } },
         ["has 64 groups"] = Plain with { Application = Plain.Application with { Groups = 128 } },
-        ["sets Orleans' ClusterId itself"] = Plain with { Application = Plain.Application with { OverridesCluster = true } },
         ["name your web application with --front-end"] = Plain with { Application = Plain.Application with { IsWorker = true } },
         ["add --hub event-hubs"] = Plain with { Application = Plain.Application with { NeedsHub = true, UsesEventHubs = true } },
         ["redis would start empty"] = Deployments.With(choices => choices with { Store = "redis" }),
