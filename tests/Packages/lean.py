@@ -30,12 +30,12 @@ def start(reader, application: Path, settings: list[str]) -> dict:
     shutil.rmtree(reader.folder / ".world", ignore_errors=True)
     reader.leave_running(f"{reader.folder}/tools/activeactive --silos 1 --port 21000 --store postgres --silo-program {application}"
                          + "".join(f" --silo-setting {setting}" for setting in settings))
-    a, b = (re.search(rf"silo {site}-1 +(http://[\d.:]+)", reader.log.read_text())[1] for site in "ab")
+    a, b = re.findall(r"your pages (\S+)", reader.log.read_text())
     reader.call(f"curl -X POST {a}/votes/tea/ann # 1")
     reader.wait_for("the vote of site a to count in site b", lambda: reader.curl(f"curl -X POST {b}/votes/tea/bob").stdout == "2")
     reader.call(f"curl -X POST '{a}/seats/hall/ann?count=2' # 98")
     reader.call(f"curl -X POST '{b}/seats/hall/bob?count=3' # 95")
-    return json.loads((reader.folder / ".world/world.json").read_text()) | {"silo": a}
+    return json.loads((reader.folder / ".world/world.json").read_text()) | {"silo": re.findall(r"silo a-1 +(http\S+)", reader.log.read_text())[0]}
 
 
 def check(reader, project: Path, say) -> None:
