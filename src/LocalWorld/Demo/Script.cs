@@ -51,7 +51,7 @@ internal static class Script
 
 /// <summary>
 /// One step of the tour: an action on a running world, under load. <see cref="Tour"/> checks the common invariants (no call of the load
-/// fails, every acknowledged write is applied exactly once); a step checks only its own.
+/// fails, no acknowledged write is lost, or applied twice by a site); a step checks only its own.
 /// </summary>
 internal interface IDemoStep
 {

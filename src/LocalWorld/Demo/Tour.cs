@@ -8,8 +8,8 @@ using ActiveActive.World;
 namespace ActiveActive.LocalWorld.Demo;
 
 /// <summary>
-/// Runs the steps in sequence, each under its own load, and checks the common invariants: no call of the load fails, and every acknowledged
-/// write is applied exactly once. The first failing step ends the tour.
+/// Runs the steps in sequence, each under its own load, and checks the common invariants: no call of the load fails, and no acknowledged
+/// write is lost, or applied twice by a site. The first failing step ends the tour.
 /// </summary>
 internal sealed class Tour(WorldClients world, TourVoice voice, TimeProvider time)
 {

@@ -26,7 +26,7 @@ internal sealed class TourVoice(TextWriter output, bool json)
         var calls = $"{load.Calls} made, {load.Failed} failed, {load.Retried} retried";
         Say($"   calls      {calls}; median {median:0} ms, p99 {p99:0} ms, slowest {slowest:0} ms");
         var effects = string.Join(", ", result.WritesChecked.Select(w => $"{w.Value} acknowledged writes in site {w.Key}"));
-        if (effects.Length > 0) Say($"   effects    {effects}: each there exactly once");
+        if (effects.Length > 0) Say($"   effects    {effects}: none lost, none applied twice by a site");
         foreach (var (name, value) in result.Measures) Say($"   measured   {name} = {value}");
         foreach (var command in result.Step.ByHand) Say($"   by hand    ./activeactive {command}");
         if (result.Failure is null) Say($"   held       after {result.Elapsed.TotalSeconds:0.0} s");
