@@ -187,7 +187,7 @@ internal sealed class ReplicationOptionsValidator(ISiteIdentity site) : IValidat
         }
 
         Require(options.Store.ServiceId.Length > 0,
-            "Store.ServiceId is empty: name the service; the same in all sites, constant for the life of the data.");
+            "Store.ServiceId is empty: name the service (in a silo, Orleans:ServiceId); the same in all sites, for the life of the data.");
         Require(options.Store.Connection.ConnectionString.Length > 0,
             "Store.Connection.ConnectionString is empty: say where the site's store is.");
         Require(options.Keys is not null,

@@ -64,6 +64,17 @@ public sealed class StartCheckTests
     }
 
     [Fact]
+    public async Task Check_WithAClusterIdInCodeAndNoSite_FindsWhatASiteWouldRefuse()
+    {
+        await using var app = Build([], silo => silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = "dev"));
+
+        var check = app.Services.GetRequiredService<StartCheck>();
+
+        Assert.Contains("ClusterId to 'dev'", Assert.Single(check.FindErrors(isInSite: true)), StringComparison.Ordinal);
+        Assert.Empty(check.FindErrors(isInSite: false));
+    }
+
+    [Fact]
     public async Task TwoSites_WithAnOrdinaryGrain_StartOnlyWithAChoice_AndOneRestartsWhileTheOtherIsLost()
     {
         static void Configure(ISiloBuilder silo) => Only(silo, typeof(InField));
