@@ -26,6 +26,7 @@ internal sealed partial class StrongCallHandler(
     public const string Name = "strong.call";
 
     private readonly ConcurrentDictionary<GrainType, bool> _mismatched = new();
+    private readonly SharedExceptions _shared = new();
 
     private IOwnership Engine => field ??= services.GetRequiredService<IOwnership>();
 
@@ -169,6 +170,7 @@ internal sealed partial class StrongCallHandler(
         }
         catch (Exception error)
         {
+            _shared.Rewind(error);
             return Response.FromException(error);
         }
     }
@@ -207,9 +209,11 @@ internal sealed partial class StrongCallHandler(
                 redirect = moved;
                 return null;
             }
-            catch (Exception error) when (TransactionCalls.AsOrleans(invokable, error) is var told && told != error)
+            catch (Exception error)
             {
-                throw told;
+                _shared.Rewind(error);
+                if (TransactionCalls.AsOrleans(invokable, error) is var told && told != error) throw told;
+                throw;
             }
         });
         if (redirect is not null) return TransactionResponse.Create(Response.FromException(redirect), attempt);
